@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
 using Store.Raft;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
@@ -127,7 +128,7 @@ sealed class CommandApplier
             : command.Put is { } put ? tenantQuota.AdmitPuts(tenant, [put])
             : command.OperationCase == Operation.LeaseGrant ? tenantQuota.AdmitLease(tenant)
             : StoreError.None;
-        if (error == StoreError.None)
+        if (error == StoreError.None && !IsRollback(command))
             error = quota.Admit(RequestValidation.QuotaCost(command), command.QuotaBytes);
         if (error != StoreError.None)
             return error;
@@ -152,6 +153,15 @@ sealed class CommandApplier
             ),
         };
     }
+
+    /// <summary>
+    /// Returns whether a command undoes a failed restore. It is exempt from the quota, because the restore may have
+    /// raised the NOSPACE alarm, which only the rollback can resolve.
+    /// </summary>
+    bool IsRollback(Command command) =>
+        command.Tenant?.Batch is { } batch
+        && auth.View.Tenants.Find(batch.Tenant)
+            is { State: TenantState.Restoring, Record.Operation.Failure.Length: > 0 };
 
     bool TryRunAuth(Command command, LogIndex index, out StoreError error, out IMessage? response)
     {

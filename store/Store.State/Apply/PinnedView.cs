@@ -55,9 +55,12 @@ public sealed class PinnedView : IDisposable
             .Scan(Table.Meta, MetaKeys.RevisionTime(after.Next), MetaKeys.EndOf(MetaKeys.RevisionTimes))
             .Select(row => TimedRevision.Decode(new((long)MetaKeys.ReadNumber(row.Key)), row.Value));
 
-    /// <summary>Returns the rows of the tenants that were removed after the given revision.</summary>
+    /// <summary>
+    /// Returns the rows of the tenants that were removed at or after the given revision. A removal creates no revision,
+    /// so it may follow a backup that ended at the same revision.
+    /// </summary>
     internal IEnumerable<EngineRow> RemovedTenants(Revision after) =>
-        snapshot.Scan(Table.Meta, MetaKeys.RemovedTenant(after.Next, 0), MetaKeys.EndOf(MetaKeys.RemovedTenants));
+        snapshot.Scan(Table.Meta, MetaKeys.RemovedTenant(after, 0), MetaKeys.EndOf(MetaKeys.RemovedTenants));
 
     /// <summary>
     /// Reads many rows in storage order, which avoids a separate engine lookup for each row. Cached rows and

@@ -42,7 +42,7 @@ sealed class RemovalLog(AppliedBatch batch)
     /// <summary>Forgets the removals that no incremental backup can contain any longer.</summary>
     public void Trim(RevisionMap floors)
     {
-        while (stored.Count > 0 && stored.Min is var oldest && oldest.Revision <= floors.Highest)
+        while (stored.Count > 0 && stored.Min is var oldest && oldest.Revision < floors.Highest)
         {
             batch.Delete(Table.Meta, MetaKeys.RemovedTenant(new(oldest.Revision), oldest.Tenant));
             stored.Remove(oldest);

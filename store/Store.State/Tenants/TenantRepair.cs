@@ -28,9 +28,14 @@ static class TenantRepair
     /// Adds a tenant and its role in place of its <see cref="Rivals"/>. It loses its endpoint if another tenant has one
     /// of the server names.
     /// </summary>
-    /// <param name="users">The tenant's only users. Existing users keep their current passwords.</param>
+    /// <param name="users">
+    /// The tenant's only users. An existing user keeps its current password, unless that password now belongs to
+    /// another tenant's client.
+    /// </param>
     public static AuthView Reinstate(AuthView auth, Tenant tenant, IReadOnlyList<AuthUser> users)
     {
+        var reassigned = users.Where(user => (auth.TenantOf(user.Name)?.Id ?? tenant.Id) != tenant.Id).ToList();
+        auth = auth with { Users = auth.Users.RemoveRange(reassigned.Select(user => user.Name)) };
         foreach (var rival in Rivals(auth.Tenants, tenant).ToList())
             auth = WithoutRole(auth, rival.Role) with { Tenants = auth.Tenants.Without(rival) };
         if (IsServerNameTaken(auth.Tenants, tenant))

@@ -176,13 +176,56 @@ public sealed class TenantSnapshotTests
     }
 
     [Fact]
+    public void A_tenant_that_is_removed_right_after_a_backup_survives_the_merge()
+    {
+        List<Backup> chain = [Take()];
+        machine.PutAs("k", "/k/late");
+        var before = Now;
+        machine.DeleteAs("root", "/k/", "/k0");
+        chain.Add(Take(chain[^1]));
+        machine.RunAs("root", new() { RoleDelete = new() { Role = "k" } });
+        machine.PutAs("blog", "key");
+        chain.Add(Take(chain[^1]));
+
+        var restored = Restore([chain[0], new(Combine(chain[1..], Now).Buckets, Now)], before);
+
+        Assert.Equal(("k", 2), (restored.View.Auth.TenantOf("k")?.Name, restored.Usage("k").Keys));
+    }
+
+    [Fact]
+    public void The_password_of_a_reassigned_user_does_not_open_its_former_tenant()
+    {
+        var full = Take();
+        machine.PutAs("k", "/k/late");
+        var before = Now;
+        machine.RunAs("root", new() { RoleDelete = new() { Role = "k" } });
+        machine.RunAs("root", new() { UserDelete = new() { Name = "k" } });
+        machine.RunAs(
+            "root",
+            new()
+            {
+                UserAdd = new() { Name = "k", Hash = Machine.Text("new password") },
+            }
+        );
+        machine.Create("other", user: "k");
+        machine.PutAs("k", "key");
+
+        var auth = Restore([full, Take(full)], before).View.Auth;
+
+        Assert.Equal(("k", true), (auth.TenantOf("k")?.Name, auth.Users["k"].NoPassword));
+    }
+
+    [Fact]
     public void A_removed_tenant_is_forgotten_when_its_history_is_trimmed()
     {
         machine.RunAs("root", new() { RoleDelete = new() { Role = "k" } });
         machine.Reopen();
         int Removals() =>
             machine.Engine.Scan(Table.Meta, MetaKeys.RemovedTenants, MetaKeys.EndOf(MetaKeys.RemovedTenants)).Count();
+        machine.Run(new() { Trim = new() { Revision = Now } });
         Assert.Equal(1, Removals());
+        machine.PutAs("blog", "key");
+        machine.CompactAs("root");
         machine.Run(new() { Trim = new() { Revision = Now } });
         Assert.Equal(0, Removals());
     }

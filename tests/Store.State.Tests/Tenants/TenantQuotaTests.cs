@@ -81,6 +81,61 @@ public sealed class TenantQuotaTests
     }
 
     [Fact]
+    public void A_restore_that_fills_the_cluster_can_still_be_rolled_back()
+    {
+        var to = new Protocol.History.ResolvedRevision { Revision = 1, Source = Protocol.History.Source.Backup };
+        machine.Manage(
+            new()
+            {
+                Begin = new()
+                {
+                    Name = "shop",
+                    State = Protocol.Tenants.TenantState.Restoring,
+                    To = to,
+                },
+            }
+        );
+        Assert.Equal(StoreError.None, Write("a", 8 * Quota));
+        Assert.Equal(StoreError.NoSpace, Write("b", 8 * Quota));
+        Assert.Equal(StoreError.NoSpace, Write("a", 3 * Quota));
+        var shop = machine.Tenant("shop");
+        machine.Manage(
+            new()
+            {
+                RollBack = new()
+                {
+                    Tenant = shop.Id,
+                    Operation = shop.Record.Operation.Id,
+                    Failure = "full",
+                },
+            }
+        );
+        Assert.Equal(StoreError.None, Write("a", 3 * Quota));
+        Assert.Empty(machine.View.Cluster.Alarms);
+
+        StoreError Write(string key, int bytes)
+        {
+            var tenant = machine.Tenant("shop");
+            var put = new Protocol.Etcdserverpb.PutRequest
+            {
+                Key = tenant.Keyspace.ToStored(Machine.Text(key)),
+                Value = Machine.Text(new('v', bytes)),
+            };
+            return machine.Manage(
+                new()
+                {
+                    Batch = new()
+                    {
+                        Tenant = tenant.Id,
+                        Operation = tenant.Record.Operation.Id,
+                        Puts = { put },
+                    },
+                }
+            );
+        }
+    }
+
+    [Fact]
     public void Each_tenant_has_its_own_lease_ids_and_lease_limit()
     {
         Assert.All(["shop", "blog"], tenant => Assert.Equal(StoreError.None, machine.GrantAs(tenant, 1)));

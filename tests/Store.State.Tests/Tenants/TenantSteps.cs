@@ -26,7 +26,7 @@ static class TenantSteps
         public StoreError Manage(TenantCommand command)
         {
             command.Seed = Machine.Text("0123456789abcdef");
-            return machine.RunAs("root", new() { Tenant = command });
+            return machine.As("root", new() { Tenant = command });
         }
 
         public StoreError Create(string name, TenantLimits? limits = null, string? user = null) =>
