@@ -14,7 +14,14 @@ metadata:
 spec:
   replicas: 3
   storage:
-    size: 8Gi
+    size: 24Gi
+  # Enough for 16 API servers. In production, request as much memory as the limit.
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 2Gi }
+  server:
+    # Enough for 16 control planes with the default quota below.
+    quota: 8Gi
   auth:
     rootSecretRef:
       name: kamaji-root

@@ -64,10 +64,12 @@ static class ChangesCommand
         if (run.IsJson)
             return await run.WriteJsonAsync(responses);
         ResolvedRevision? since = null;
+        var requiredRole = "";
         var (total, revision, inRevision) = (0L, 0L, 0);
         await foreach (var response in responses)
         {
             since = response.Since ?? since;
+            requiredRole = response.RequiredRole.Length > 0 ? response.RequiredRole : requiredRole;
             var keyWidth = ChangeFormat.KeyWidth(response.Changes);
             foreach (var change in response.Changes)
             {
@@ -93,6 +95,11 @@ static class ChangesCommand
             await run.Out.WriteLineAsync(
                 $"Searched back to revision {PointInTimeSyntax.Format(since)}."
                     + (request.Since is null ? " To list older changes, use --since (for example, --since 3d)." : "")
+            );
+        if (requiredRole.Length > 0)
+            await run.Error.WriteLineAsync(
+                $"Compacted history was not searched, because it requires the role {requiredRole}. The root user can"
+                    + $" grant it with: etcdctl user grant-role NAME {requiredRole}"
             );
         return 0;
     }

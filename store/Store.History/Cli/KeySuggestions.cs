@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Agent;
 using Store.History.Connections;
 using Store.Protocol.History;
+using Store.Protocol.Tenants;
 
 namespace Store.History.Cli;
 
@@ -28,12 +29,38 @@ static class KeySuggestions
                 return $" Did you mean /{name}?";
             return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.IsValid(name)
                 ? $" Did you mean {missingOption} {name}?"
-                : "";
+                : await SuggestTenantUserAsync(run);
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
             // The search for suggestions covers more keys than the command, and the user may not have permission to
             // read them.
+            return "";
+        }
+    }
+
+    /// <summary>
+    /// Returns a suggestion like <see cref="FindAsync"/> if the caller is root and the cluster has tenants, because
+    /// root does not find a tenant's keys under the names that the tenant uses.
+    /// </summary>
+    public static async Task<string> SuggestTenantUserAsync(HistoryInvocation run)
+    {
+        try
+        {
+            var list = await run.Connection.Member.InvokeAsync(
+                (channel, headers) =>
+                    new TenantService.TenantServiceClient(channel)
+                        .ListAsync(new() { Limit = 1 }, headers)
+                        .ResponseAsync,
+                CancellationToken.None
+            );
+            return list.Tenants.Count > 0
+                ? " To select a tenant's keys, connect as one of its users with the role store:history instead of root."
+                : "";
+        }
+        catch (Exception exception) when (exception is BackupException or RpcException)
+        {
+            // Only root can list the tenants.
             return "";
         }
     }

@@ -65,10 +65,7 @@ static class RestoreKeysCommand
             throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
         var namespaceName = run.Parsed.GetValue(Namespace);
         if (!request.Raw && KubernetesKeys.Contains(request.Key.Span))
-        {
-            var filter = new ObjectFilter(run.Keys, namespaceName, request.OnlyDeleted, run.Has(Children));
-            return new ManifestPrinter(run.Connection, filter, request, run.Out, run.Error).PrintAsync();
-        }
+            return PrintManifestsAsync(run, request, namespaceName);
         if (namespaceName is not null)
             throw new ConfigurationException(
                 request.Raw
@@ -82,5 +79,15 @@ static class RestoreKeysCommand
             (request.PlannedRevision, request.DryRun) = (planned ?? 0, planned is null);
             return run.Connection.RestoreAsync(request);
         }).RunAsync();
+    }
+
+    static async Task<int> PrintManifestsAsync(HistoryInvocation run, RestoreRequest request, string? namespaceName)
+    {
+        var filter = new ObjectFilter(run.Keys, namespaceName, request.OnlyDeleted, run.Has(Children));
+        var printer = new ManifestPrinter(run.Connection, filter, request, run.Out, run.Error);
+        var exitCode = await printer.PrintAsync();
+        if (printer.IsEmpty && await KeySuggestions.SuggestTenantUserAsync(run) is { Length: > 0 } suggestion)
+            await run.Error.WriteLineAsync(suggestion.TrimStart());
+        return exitCode;
     }
 }

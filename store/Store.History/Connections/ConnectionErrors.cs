@@ -23,32 +23,48 @@ static class ConnectionErrors
             { StatusCode: StatusCode.PermissionDenied } =>
                 "permission denied: the user lacks read or write permission for some keys in this range; specify a"
                     + " smaller range",
-            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "(timed out)"),
+            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "timed out"),
             ({ Status.DebugException: not null } or { StatusCode: StatusCode.Unavailable }) and var failure =>
-                Unreachable(parsed, $"({await CauseAsync(failure.Status, parsed)})"),
+                await DescribeFailureAsync(failure.Status, parsed),
             { } rejected => rejected.Status.Detail,
             null => exception.Message,
         };
 
-    static string Unreachable(ParseResult parsed, string detail) =>
-        $"cannot connect to a member at {string.Join(", ", ConnectionOptions.Endpoints(parsed))} {detail}; check"
-        + $" --endpoints or ETCDCTL_ENDPOINTS";
+    static string Unreachable(
+        ParseResult parsed,
+        string cause,
+        string advice = "check --endpoints or ETCDCTL_ENDPOINTS"
+    ) => $"cannot connect to a member at {string.Join(", ", ConnectionOptions.Endpoints(parsed))} ({cause}); {advice}";
 
     /// <summary>Determines why the last endpoint failed, because gRPC reports only that it could not connect.</summary>
-    static async Task<string> CauseAsync(Status status, ParseResult parsed)
+    static async Task<string> DescribeFailureAsync(Status status, ParseResult parsed)
     {
         var causes = new List<Exception>();
         for (var cause = status.DebugException; cause is not null; cause = cause.InnerException)
             causes.Add(cause);
-        if (causes.OfType<SocketException>().FirstOrDefault() is { } socket)
-            return socket.Message;
-        var url = ConnectionOptions.Read(parsed, ConnectionOptions.Endpoints(parsed)[^1]).Endpoint;
-        if (await ProbeSchemeAsync(url) is { } scheme && scheme != url.Scheme)
-            return $"the port serves {scheme}, not {url.Scheme}";
-        return causes.OfType<AuthenticationException>().FirstOrDefault() is { } failure
-            ? $"TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}; check whether --cacert is"
-                + $" required"
-            : causes.LastOrDefault()?.Message ?? status.Detail;
+        var socket = causes.OfType<SocketException>().FirstOrDefault();
+        if (socket is { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) })
+            return Unreachable(parsed, socket.Message);
+        var member = ConnectionOptions.Read(parsed, ConnectionOptions.Endpoints(parsed)[^1]);
+        var scheme = await ProbeSchemeAsync(member.Endpoint);
+        if (scheme is not null && scheme != member.Endpoint.Scheme)
+            return Unreachable(parsed, $"the port serves {scheme}, not {member.Endpoint.Scheme}");
+        if (causes.OfType<AuthenticationException>().FirstOrDefault() is { } failure)
+            return Unreachable(
+                parsed,
+                $"TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}; check whether --cacert is"
+                    + $" required"
+            );
+        // With TLS 1.3, the client's handshake succeeds before the member checks the client certificate.
+        return scheme == "https" && causes.Exists(cause => cause is IOException or ObjectDisposedException)
+            ? Unreachable(
+                parsed,
+                "the member closed the TLS connection",
+                member.CertFile is null
+                    ? "if it requires a client certificate, specify --cert and --key"
+                    : "check that it trusts the certificate in --cert"
+            )
+            : Unreachable(parsed, causes.LastOrDefault()?.Message ?? status.Detail);
     }
 
     /// <summary>

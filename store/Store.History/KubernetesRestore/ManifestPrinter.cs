@@ -49,6 +49,9 @@ sealed class ManifestPrinter(
     /// </summary>
     long Revision => request.To.Revision;
 
+    /// <summary>Whether <see cref="PrintAsync()"/> found no object to restore.</summary>
+    public bool IsEmpty => selection.Objects.Count == 0;
+
     /// <summary>Prints the manifests and returns the exit code.</summary>
     public async Task<int> PrintAsync()
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Google.Protobuf;
 
 namespace Store.History.KubernetesRestore;
 
@@ -16,4 +17,10 @@ static class ShellQuoting
         text.Length > 0 && !text.AsSpan().ContainsAnyExcept(Plain)
             ? text
             : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    /// <summary>Quotes a key. Bytes that are not printable ASCII require the $'...' syntax of bash and zsh.</summary>
+    public static string Quote(ByteString key) =>
+        key.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~')
+            ? $"$'{string.Concat(key.Select(each => Plain.Contains((char)each) ? $"{(char)each}" : $@"\x{each:x2}"))}'"
+            : Quote(key.ToStringUtf8());
 }

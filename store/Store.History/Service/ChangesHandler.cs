@@ -94,11 +94,14 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             await foreach (var response in context.ChangesFromBackupsAsync(request))
                 await context.Responses.SendAsync(response);
         }
-        catch (RpcException) when (since is null)
+        catch (RpcException e) when (since is null)
         {
             // The backups cannot be queried, but the client did not request a start time. It is therefore sufficient to
             // return the versions that survived compaction.
-            await SendStoredAsync(context, request, Revision.None, new());
+            var scope = context.Reader.Scope;
+            var lacksRole = e.StatusCode == StatusCode.PermissionDenied || scope.Floor < scope.Horizon;
+            var response = new ChangesResponse { RequiredRole = lacksRole ? AuthView.History : "" };
+            await SendStoredAsync(context, request, Revision.None, response);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
         {

@@ -117,17 +117,19 @@ public sealed class TenantRestoreHandler(INode node, TenantService tenants, Tena
     {
         var created = tenant.Record.CreatedRevision;
         var isTime = point.PointCase != PointInTime.PointOneofCase.Revision;
+        var earliest = Math.Max(created, tenant.FirstRestorable);
         if (revision < created || (revision == created && isTime))
             throw StatusMapping.ToException(
                 StatusCode.OutOfRange,
-                $"that point in time (revision {revision}) is before the first write of the tenant, which was created"
-                    + $" at revision {created}; specify a later one"
+                $"the tenant's history starts after that point in time; specify a later time, or revision {earliest} or"
+                    + " later"
+                    + (earliest == created ? $" (revision {created} is the tenant's state before its first write)" : "")
             );
-        if (revision < tenant.FirstRestorable)
+        if (revision < earliest)
             throw StatusMapping.ToException(
                 StatusCode.OutOfRange,
                 $"the tenant has been restored or imported too often since revision {revision}; specify revision"
-                    + $" {tenant.FirstRestorable} or later"
+                    + $" {earliest} or later"
             );
     }
 }

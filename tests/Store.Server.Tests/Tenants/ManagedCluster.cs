@@ -23,9 +23,12 @@ public sealed class ManagedCluster : IAsyncLifetime
 
     /// <summary>Runs <c>store tenant</c> as root.</summary>
     public Task<ShellResult> RunAsync(string arguments, string? input = null) =>
+        RunStoreAsync(["tenant", .. arguments.Split(' '), .. Cluster.Root.Flags], input);
+
+    public static Task<ShellResult> RunStoreAsync(string[] arguments, string? input = null) =>
         Shell.RunAsync(
             Binaries.Store,
-            ["tenant", .. arguments.Split(' '), .. Cluster.Root.Flags],
+            arguments,
             null,
             TimeSpan.FromMinutes(2),
             input,

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Tenants;
@@ -6,7 +7,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Runs <c>store tenant</c> against a real member.</summary>
-public sealed class TenantCommandTests(ManagedCluster fixture) : IClassFixture<ManagedCluster>
+public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassFixture<ManagedCluster>
 {
     static CallOptions Options => new(cancellationToken: TestContext.Current.CancellationToken);
 
@@ -46,6 +47,101 @@ public sealed class TenantCommandTests(ManagedCluster fixture) : IClassFixture<M
         Assert.Null(tenant.Endpoint);
     }
 
+    [Fact]
+    public async Task Renewing_a_certificate_keeps_the_server_names_and_the_client_CA()
+    {
+        using var ca = new TestCA("renewed");
+        var files = fixture.Files;
+        var pair = $"--server-cert {files["renewed.crt"]} --server-key {files["renewed.key"]}";
+        files.Write("renewed", ca.Sign("first", null, "renewed.example"));
+        await fixture.RunJsonAsync(
+            $"create renewed --server-name renewed.example {pair} --client-ca {files.Write("renewed-ca.crt", ca.Pem)}"
+        );
+        var first = (await GetAsync("renewed")).Endpoint;
+        files.Write("renewed", ca.Sign("second", null, "renewed.example"));
+
+        await fixture.RunJsonAsync($"update renewed {pair}");
+
+        var second = (await GetAsync("renewed")).Endpoint;
+        Assert.NotEqual(first.CertificatePem, second.CertificatePem);
+        Assert.Equal(new(first) { CertificatePem = second.CertificatePem }, second);
+
+        await fixture.RunJsonAsync($"update renewed {pair} --remove-client-ca");
+        Assert.Empty((await GetAsync("renewed")).Endpoint.ClientCaPem);
+    }
+
+    [Fact]
+    public async Task Disabling_role_tenants_prompts_if_any_exist()
+    {
+        await Cluster.CreateRoleTenantAsync("team");
+
+        Assert.Equal(1, (await fixture.RunAsync("configure --role-tenants=false")).ExitCode);
+        Assert.True((await GetAsync("team")).IsRoleTenant);
+
+        (await fixture.RunAsync("configure --role-tenants=false", input: "y\n")).Succeeded();
+        await AssertFailsAsync(StatusCode.NotFound, () => GetAsync("team"));
+        (await fixture.RunAsync("configure --role-tenants=false")).Succeeded();
+    }
+
+    [Fact]
+    public async Task Show_prints_a_prefix_for_the_shell_and_quotes_a_user_name_with_a_comma()
+    {
+        await fixture.RunJsonAsync("create shown --add-user x,y --add-user z");
+
+        var lines = (await fixture.RunAsync("show shown")).Succeeded().Output.Split('\n');
+
+        Assert.Equal("\"x,y\",z", Value("Users:"));
+        var script = $"printf %s {Value("Prefix for root:")} | base64";
+        var bytes = await Shell.RunAsync(
+            "bash",
+            ["-c", script],
+            null,
+            TimeSpan.FromMinutes(1),
+            null,
+            Options.CancellationToken
+        );
+        Assert.Equal((await GetAsync("shown")).Prefix.ToBase64(), bytes.Succeeded().Output.Trim());
+
+        string Value(string label) =>
+            lines.Single(line => line.StartsWith(label, StringComparison.Ordinal))[label.Length..].Trim();
+    }
+
+    [Fact]
+    public async Task A_restore_to_a_time_before_the_tenant_existed_names_a_revision_that_works()
+    {
+        await (await Cluster.CreateTenantAsync("young")).PutAsync("key");
+
+        var error = (await fixture.RunAsync("restore young --to 1h --yes")).Error;
+
+        var earliest = RevisionNumber().Match(error).Value;
+        Assert.Equal($"{(await GetAsync("young")).CreatedRevision}", earliest);
+        (await fixture.RunAsync($"restore young --to {earliest} --yes")).Succeeded();
+    }
+
+    [Fact]
+    public async Task History_commands_name_the_history_role_only_to_users_who_miss_changes()
+    {
+        var user = await Cluster.CreateTenantAsync("past");
+        await user.PutAsync("/registry/a");
+        string[] history = ["history", "/registry/", "--deleted"];
+        Assert.False(await NamesRoleAsync(user, history));
+        await user.Kv.DeleteRangeAsync(new() { Key = AuthEnabledStore.Text("/registry/a") }, Options);
+        var last = await user.PutAsync("other");
+        await user.Kv.CompactAsync(new() { Revision = last }, Options);
+
+        Assert.True(await NamesRoleAsync(user, history));
+        Assert.True(await NamesRoleAsync(Cluster.Root, history));
+        Assert.True(await NamesRoleAsync(Cluster.Root, ["restore", "/registry/", $"--to={last}"]));
+        await Cluster.Root.Auth.UserGrantRoleAsync(new() { User = "past", Role = "store:history" }, Options);
+        Assert.False(await NamesRoleAsync(user, history));
+
+        static async Task<bool> NamesRoleAsync(UserClient client, string[] arguments)
+        {
+            var result = (await ManagedCluster.RunStoreAsync([.. arguments, .. client.Flags])).Succeeded();
+            return (result.Output + result.Error).Contains("store:history", StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData("create bad --quota 500MB", "--quota")]
     [InlineData("create bad --max-watches 0", "--max-watches")]
@@ -83,7 +179,9 @@ public sealed class TenantCommandTests(ManagedCluster fixture) : IClassFixture<M
 
         var result = await fixture.RunAsync("configure --quota 2TiB --role-tenants");
 
-        Assert.Contains("1TiB", result.Succeeded().Error, StringComparison.Ordinal);
+        var list = await Cluster.Root.Tenants.ListAsync(new() { Limit = 1 }, Options);
+        var excess = Telemetry.Logging.ByteSize.FormatBinary(list.CommittedBytes - list.ClusterQuotaBytes);
+        Assert.Contains($"1TiB by {excess}", result.Succeeded().Error, StringComparison.Ordinal);
         Assert.Equal(2L << 40, (await GetAsync("plain")).EffectiveLimits.QuotaBytes);
         var settings = (await fixture.RunJsonAsync("configure --quota default"))["settings"]!;
         Assert.True((bool)settings["role_tenants"]!);
@@ -127,6 +225,9 @@ public sealed class TenantCommandTests(ManagedCluster fixture) : IClassFixture<M
 
         Assert.Equal(names, listed.Where(name => name.StartsWith("many-", StringComparison.Ordinal)));
     }
+
+    [GeneratedRegex(@"(?<=revision )\d+")]
+    private static partial Regex RevisionNumber();
 
     static async Task AssertFailsAsync(StatusCode code, Func<Task> call) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(call)).StatusCode);

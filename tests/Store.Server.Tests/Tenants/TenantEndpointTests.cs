@@ -114,6 +114,17 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         Assert.Equal(StatusCode.PermissionDenied, await PutAsync(channel));
     }
 
+    [Fact]
+    public async Task A_command_without_a_client_certificate_names_the_missing_flags()
+    {
+        var flags = cluster.Root.Flags.Where(flag => flag.Split('=')[0] is not ("--cert" or "--key"));
+
+        var result = await ManagedCluster.RunStoreAsync(["tenant", "list", .. flags]);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("--cert and --key", result.Error, StringComparison.Ordinal);
+    }
+
     public void Dispose()
     {
         clients.ForEach(client => client.Dispose());

@@ -14,6 +14,11 @@ static class EndpointOptions
         Description = "Remove the tenant's server names, certificate and client CA.",
     };
 
+    public static readonly Option<bool> RemoveClientCA = new("--remove-client-ca")
+    {
+        Description = "Remove the client CA, so that clients of the endpoint authenticate with a password.",
+    };
+
     static readonly Option<string[]> ServerNames = new("--server-name")
     {
         HelpName = "HOST",
@@ -27,27 +32,40 @@ static class EndpointOptions
     public static IReadOnlyList<Option> All { get; } = [ServerNames, Certificate, Key, ClientCA];
 
     /// <summary>Returns the new endpoint, an empty one to remove it, or <c>null</c> to leave it unchanged.</summary>
-    public static TenantEndpoint? Read(ParseResult parsed)
+    /// <param name="current">The existing endpoint, whose server names and client CA are kept by default.</param>
+    public static TenantEndpoint? Read(ParseResult parsed, TenantEndpoint? current)
     {
-        var given = All.FirstOrDefault(option => IsSpecified(parsed, option));
+        var removesCA = parsed.GetValue(RemoveClientCA);
+        var given = All.FirstOrDefault(option => IsSpecified(parsed, option)) ?? (removesCA ? RemoveClientCA : null);
         if (parsed.GetValue(Remove))
-            return given is null
-                ? new()
-                : throw new ConfigurationException($"{Remove.Name} cannot be combined with {given.Name}");
+            return given is null ? new() : throw Conflict(Remove, given);
         if (given is null)
             return null;
-        if (All.FirstOrDefault(option => option != ClientCA && !IsSpecified(parsed, option)) is { } missing)
-            throw new ConfigurationException(
-                $"{missing.Name} is required with {given.Name}, because an endpoint is always set as a whole"
-            );
+        if (removesCA && IsSpecified(parsed, ClientCA))
+            throw Conflict(RemoveClientCA, ClientCA);
+        // The member replaces the endpoint as a whole and never returns the key, so every change needs the key pair.
+        Option[] required = current is { ServerNames.Count: > 0 }
+            ? [Certificate, Key]
+            : [ServerNames, Certificate, Key];
+        if (required.FirstOrDefault(option => !IsSpecified(parsed, option)) is { } missing)
+            throw new ConfigurationException($"{missing.Name} is required with {given.Name}");
         return new()
         {
-            ServerNames = { parsed.GetRequiredValue(ServerNames) },
+            ServerNames =
+            {
+                IsSpecified(parsed, ServerNames) ? parsed.GetRequiredValue(ServerNames) : [.. current!.ServerNames],
+            },
             CertificatePem = Read(parsed, Certificate),
             KeyPem = Read(parsed, Key),
-            ClientCaPem = IsSpecified(parsed, ClientCA) ? Read(parsed, ClientCA) : ByteString.Empty,
+            ClientCaPem =
+                IsSpecified(parsed, ClientCA) ? Read(parsed, ClientCA)
+                : removesCA || current is null ? ByteString.Empty
+                : current.ClientCaPem,
         };
     }
+
+    static ConfigurationException Conflict(Option first, Option second) =>
+        new($"{first.Name} cannot be combined with {second.Name}");
 
     static bool IsSpecified(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 

@@ -24,13 +24,21 @@ static class TenantConfigureCommand
     };
 
     public static Command Create() =>
-        new Command("configure", Description).WithTenantAction(RunAsync, [RoleTenants, .. LimitOptions.All]);
+        new Command("configure", Description).WithTenantAction(
+            RunAsync,
+            [RoleTenants, .. LimitOptions.All, RestoreWorkflow.Yes]
+        );
 
     static async Task<int> RunAsync(TenantInvocation run)
     {
         var change = new TenantSettings { DefaultLimits = LimitOptions.Read(run.Parsed) };
         if (run.Parsed.GetResult(RoleTenants) is { Implicit: false })
             change.RoleTenants = run.Has(RoleTenants);
+        if (change is { HasRoleTenants: true, RoleTenants: false } && !await ConfirmDisablingAsync(run))
+        {
+            await run.Out.WriteLineAsync("Nothing was changed.");
+            return 1;
+        }
         if (change.CalculateSize() > 0)
             await run.CallAsync((tenants, options) => tenants.ConfigureAsync(new() { Settings = change }, options));
         var list = await run.CallAsync((tenants, options) => tenants.ListAsync(new() { Limit = 1 }, options));
@@ -46,5 +54,17 @@ static class TenantConfigureCommand
             );
         await run.WarnIfOvercommittedAsync();
         return 0;
+    }
+
+    static async Task<bool> ConfirmDisablingAsync(TenantInvocation run)
+    {
+        if (run.Has(RestoreWorkflow.Yes))
+            return true;
+        var count = (await TenantListCommand.ListAsync(run)).Tenants.Count(tenant => tenant.IsRoleTenant);
+        return count == 0
+            || run.Confirm(
+                $"This removes {count} role {(count == 1 ? "tenant" : "tenants")}, including limits and endpoints. The"
+                    + " roles and keys are kept. Disable role tenants?"
+            );
     }
 }

@@ -51,7 +51,14 @@ static class TenantEditCommands
     public static Command UpdateCommand() =>
         new Command("update", UpdateDescription) { TenantCommands.Name }.WithTenantAction(
             UpdateAsync,
-            [AddUsers, RemoveUsers, .. LimitOptions.All, .. EndpointOptions.All, EndpointOptions.Remove]
+            [
+                AddUsers,
+                RemoveUsers,
+                .. LimitOptions.All,
+                .. EndpointOptions.All,
+                EndpointOptions.RemoveClientCA,
+                EndpointOptions.Remove,
+            ]
         );
 
     static async Task<int> CreateAsync(TenantInvocation run)
@@ -61,7 +68,7 @@ static class TenantEditCommands
             Name = run.Name,
             Limits = LimitOptions.Read(run.Parsed),
             Users = { run.Parsed.GetValue(AddUsers) ?? [] },
-            Endpoint = EndpointOptions.Read(run.Parsed),
+            Endpoint = EndpointOptions.Read(run.Parsed, current: null),
         };
         var response = await run.CallAsync((tenants, options) => tenants.CreateAsync(request, options));
         return await ReportAsync(run, "Created", response);
@@ -75,7 +82,7 @@ static class TenantEditCommands
             Limits = LimitOptions.Read(run.Parsed),
             AddUsers = { run.Parsed.GetValue(AddUsers) ?? [] },
             RemoveUsers = { run.Parsed.GetValue(RemoveUsers) ?? [] },
-            Endpoint = EndpointOptions.Read(run.Parsed),
+            Endpoint = EndpointOptions.Read(run.Parsed, (await run.GetAsync()).Tenant.Endpoint),
         };
         if (request is { Limits: null, AddUsers: [], RemoveUsers: [], Endpoint: null })
             throw new ConfigurationException("nothing to change; see 'store tenant update --help'");

@@ -12,7 +12,7 @@ static class TenantFormat
     public static string Name(TenantInfo tenant) => ControlCharacters.Escape(tenant.Name);
 
     public static string Users(TenantInfo tenant) =>
-        tenant.Users.Count > 0 ? ControlCharacters.Escape(string.Join(',', tenant.Users)) : "none";
+        tenant.Users.Count > 0 ? ControlCharacters.Escape(string.Join(',', tenant.Users.Select(User))) : "none";
 
     public static string Size(long limit) => limit < 0 ? "unlimited" : ByteSize.FormatBinary(limit);
 
@@ -24,8 +24,9 @@ static class TenantFormat
         + (
             list.ClusterQuotaBytes <= 0 ? ", and the cluster has no quota."
             : IsOvercommitted(list)
-                ? $", which overcommits the cluster's quota of {Size(list.ClusterQuotaBytes)}. If the cluster fills up,"
-                    + " all tenants' writes fail."
+                ? $", which overcommits the cluster's quota of {Size(list.ClusterQuotaBytes)} by"
+                    + $" {Size(list.CommittedBytes - list.ClusterQuotaBytes)}. If the cluster fills up, all tenants'"
+                    + " writes fail."
             : $" of the cluster's {Size(list.ClusterQuotaBytes)}."
         );
 
@@ -55,4 +56,8 @@ static class TenantFormat
         foreach (var row in rows)
             output.WriteLine(string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
     }
+
+    /// <summary>Quotes a name that would look like a list. A certificate's common name can contain commas.</summary>
+    static string User(string name) =>
+        name.AsSpan().ContainsAny(',', '"') ? $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : name;
 }

@@ -30,7 +30,8 @@ static class TenantListCommand
         return 0;
     }
 
-    static async Task<TenantListResponse> ListAsync(TenantInvocation run)
+    /// <summary>Reads all pages of the tenant list.</summary>
+    public static async Task<TenantListResponse> ListAsync(TenantInvocation run)
     {
         var list = new TenantListResponse { More = true };
         while (list.More)

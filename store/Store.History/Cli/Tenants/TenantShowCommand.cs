@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.History.KubernetesRestore;
 using Store.Protocol;
 using Store.Protocol.Tenants;
 using Store.Telemetry.Logging;
@@ -31,7 +32,9 @@ static class TenantShowCommand
             ["Managed by:", ControlCharacters.Escape(tenant.Owner)],
             ["Users:", TenantFormat.Users(tenant)],
             ["Role:", ControlCharacters.Escape(tenant.Role) + (tenant.IsRoleTenant ? " (role tenant)" : "")],
-            ["Prefix for root:", ChangeFormat.Key(tenant.Prefix)],
+            ["Prefix for root:", ShellQuoting.Quote(tenant.Prefix)],
+            // The history commands accept binary keys only in hex.
+            ["Prefix in hex:", tenant.IsRoleTenant ? "" : ChangeFormat.Key(tenant.Prefix)],
             ["Server names:", string.Join(", ", tenant.Endpoint?.ServerNames ?? [])],
             ["Keys:", $"{tenant.Keys}"],
             ["Leases:", $"{tenant.Leases}"],
