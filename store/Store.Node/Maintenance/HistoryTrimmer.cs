@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
+using Store.Raft;
 using Store.State;
 
 namespace Store.Node.Maintenance;
@@ -30,7 +31,9 @@ sealed class HistoryTrimmer(
     );
     long? expiredAt;
     long? warnedAt;
-    StateView? relieved;
+
+    /// <summary>The state that last needed no trim. Keeping its view would keep a replaced state in memory.</summary>
+    (LogIndex Applied, bool IsCompacting)? relieved;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -57,7 +60,7 @@ sealed class HistoryTrimmer(
             )
                 return expired;
         }
-        return view == relieved && !isDue ? null : Relieve(view);
+        return (view.Applied, view.IsCompacting) == relieved && !isDue ? null : Relieve(view);
     }
 
     TrimHistory? Relieve(StateView view)
@@ -68,7 +71,10 @@ sealed class HistoryTrimmer(
             options.AutoCompactionMode != AutoCompactionMode.Off
         );
         var trim = policy.Relieve(view, () => RevisionAt(view, RecentAge));
-        relieved = trim is null && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes ? view : null;
+        relieved =
+            trim is null && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes
+                ? (view.Applied, view.IsCompacting)
+                : null;
         if (trim is not null && (warnedAt is not { } last || time.GetElapsedTime(last) >= WarningInterval))
         {
             warnedAt = time.GetTimestamp();

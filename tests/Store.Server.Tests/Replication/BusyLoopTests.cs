@@ -40,7 +40,7 @@ public sealed class BusyLoopTests
             node.Loop.Post(Load);
         }
 
-        var compaction = new CompactionRequest { Revision = node.Loop.View.Revision.Value };
+        var compaction = new CompactionRequest { Revision = node.Loop.View.Revision.Value, Physical = true };
         var compacted = await node.Loop.QueryAsync(replica =>
         {
             Load(replica);
@@ -83,7 +83,12 @@ public sealed class BusyLoopTests
 
         await loop.QueryAsync(unused =>
         {
-            _ = loop.ProposeAsync(new() { Compaction = new() { Revision = loop.View.Revision.Value } });
+            _ = loop.ProposeAsync(
+                new()
+                {
+                    Compaction = new() { Revision = loop.View.Revision.Value, Physical = true },
+                }
+            );
             return loop.ProposeAsync(new() { Txn = new() { Success = { puts } } });
         });
 

@@ -104,7 +104,7 @@ public sealed class CorruptStateTests
                 await node.Loop.CompareContentAtLeaderAsync(Cancellation);
                 break;
             case Detector.MvccCompaction:
-                var compaction = new Protocol.Etcdserverpb.CompactionRequest { Revision = Values };
+                var compaction = new Protocol.Etcdserverpb.CompactionRequest { Revision = Values, Physical = true };
                 await node.Loop.ProposeAsync(new() { Compaction = compaction });
                 break;
         }
