@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: cd3479a7fa8d4bc6
+    storecluster.io/schema-hash: "9beaed8437c110cd"
 spec:
   group: storecluster.io
   names:

@@ -239,7 +239,7 @@ public sealed class ChartTests
     public async Task Dashboards_are_rendered_unchanged()
     {
         var maps = (await RenderAsync("--set", "metrics.dashboards.enabled=true")).OfType<V1ConfigMap>().ToList();
-        Assert.Equal(3, maps.Count);
+        Assert.Equal(4, maps.Count);
         foreach (var (name, text) in maps.SelectMany(map => map.Data))
             Assert.Equal(
                 (

@@ -62,7 +62,9 @@ public sealed class TenantPolicyTests
         ];
         Assert.All(above, requested => Assert.False(Allows(spec, requested)));
         Assert.True(Allows(null, new(1 << 20, 10, 10, 10, 1L << 40)));
-        Assert.False(Allows(null, new((1 << 20) + 1)));
+        Assert.True(Allows(null, new(2L << 30)));
+        Assert.False(Allows(null, new((2L << 30) + 1)));
+        Assert.False(Allows(new() { DefaultQuota = new("1Mi") }, new((1 << 20) + 1)));
         Assert.False(Allows(null, new(Watches: 11)));
     }
 
