@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "9beaed8437c110cd"
+    storecluster.io/schema-hash: f93a2e54f65aa367
 spec:
   group: storecluster.io
   names:
@@ -5407,6 +5407,15 @@ spec:
                 tenants:
                   type: object
                   properties:
+                    ready:
+                      type: boolean
+                      description: Whether the cluster accepts tenants and spec.tenants is applied.
+                    reason:
+                      type: string
+                      description: Why the cluster is or is not ready for tenants, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the reason.
                     count:
                       type: integer
                       format: int32
@@ -5574,7 +5583,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set and TenantsReady if the cluster has tenants or spec.tenants. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

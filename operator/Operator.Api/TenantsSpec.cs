@@ -114,6 +114,15 @@ public sealed record TenantLimitsSpec
 
 public sealed record TenantsStatus
 {
+    [Doc("Whether the cluster accepts tenants and spec.tenants is applied.")]
+    public bool Ready { get; init; }
+
+    [Doc("Why the cluster is or is not ready for tenants, in CamelCase.")]
+    public string? Reason { get; init; }
+
+    [Doc("A description of the reason.")]
+    public string? Message { get; init; }
+
     [Doc("Number of tenants in the store, including retained tenants and those that have no StoreTenant.")]
     public int Count { get; init; }
 

@@ -34,11 +34,6 @@ sealed class TenantsFeature : Feature
                 + " or raise the maximum";
     }
 
-    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
-        Diagnosis diagnosis,
-        Plan plan
-    ) => [(ConditionTypes.TenantsReady, Summarize(diagnosis.View) is null ? null : Readiness(diagnosis.View))];
-
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with
         {
@@ -80,7 +75,16 @@ sealed class TenantsFeature : Feature
         var isRelevant =
             view.Spec.Tenants is not null
             || (view.Spec.IsAuthRequested && status is { Count: > 0 } or { SettingsManaged: true });
-        return isRelevant ? status with { DataStore = DataStoreSecret.Report(view) } : null;
+        if (!isRelevant)
+            return null;
+        var readiness = Readiness(view);
+        return status with
+        {
+            Ready = readiness.Status == "True",
+            Reason = readiness.Reason.ToString(),
+            Message = readiness.Message,
+            DataStore = DataStoreSecret.Report(view),
+        };
     }
 
     static ConditionValue Readiness(ClusterView view)

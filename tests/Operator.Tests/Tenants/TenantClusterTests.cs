@@ -62,11 +62,11 @@ public sealed class TenantClusterTests
     [Fact]
     public void Overcommitted_quotas_are_reported_and_authentication_cannot_be_removed()
     {
-        using var world = new TenantWorld(Allowing);
+        using var world = new TenantWorld(Allowing with { MaxQuota = new("4Gi") });
         string? ReasonOf(string type) => world.Simulation.Condition(Cluster, type)?.Reason;
-        Assert.Equal("TenantsConfigured", ReasonOf(ConditionTypes.TenantsReady));
+        Assert.Equal("TenantsConfigured", world.Simulation.Cluster(Cluster).Status!.Tenants!.Reason);
         world.Apply(Spec with { Quota = new("3Gi") });
-        world.RunUntil(() => ReasonOf(ConditionTypes.TenantsReady) == "QuotaOvercommitted");
+        world.RunUntil(() => world.Simulation.Cluster(Cluster).Status!.Tenants!.Reason == "QuotaOvercommitted");
         var status = world.Simulation.Cluster(Cluster).Status!.Tenants!;
         Assert.Equal((1, 3L << 30, true), (status.Count, status.CommittedBytes, status.Overcommitted));
 

@@ -257,7 +257,7 @@ public sealed class TenantTests
         world.RunUntil(TenantReasons.ClusterNotFound);
         world.Simulation.Apply("open", Scenario.Spec(1) with { Tenants = Allowing });
         world.RunUntil(TenantReasons.AuthRequired);
-        Assert.Equal("AuthRequired", world.Simulation.Condition("open", ConditionTypes.TenantsReady)?.Reason);
+        Assert.Equal("AuthRequired", world.Simulation.Cluster("open").Status!.Tenants!.Reason);
     }
 
     [Theory]

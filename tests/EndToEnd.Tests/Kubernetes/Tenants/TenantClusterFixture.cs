@@ -38,7 +38,9 @@ public sealed class TenantClusterFixture(KubernetesDemo demo) : IAsyncLifetime
             "three ready members with tenants",
             status =>
                 StoreClusterFixture.IsReadyWith(status, 3)
-                && StoreClusterFixture.Condition(status, "TenantsReady") == "True",
+                && status.TryGetProperty("tenants", out var tenants)
+                && tenants.TryGetProperty("ready", out var ready)
+                && ready.GetBoolean(),
             Name,
             Namespace
         );
