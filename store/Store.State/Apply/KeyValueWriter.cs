@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
@@ -90,7 +91,7 @@ sealed class KeyValueWriter(
         Invariant.Require(plan is not null);
         var error = plan.Check(store.Reader, leases, request);
         if (error == StoreError.None && tenant is not null)
-            error = quota.AdmitPuts(tenant, plan.Puts(request));
+            error = quota.AdmitPuts(tenant, CollectionsMarshal.AsSpan(plan.Puts(request)));
         if (error != StoreError.None)
             return error;
         var result = TxnExecutor.Run(plan, request, this);

@@ -12,8 +12,14 @@ namespace Store.State;
 /// </remarks>
 sealed class TenantQuota(MvccStore store, AuthTable auth, UsageTable usage)
 {
-    public StoreError AdmitPuts(Tenant tenant, IEnumerable<PutRequest> puts)
+    public StoreError AdmitPuts(Tenant tenant, ReadOnlySpan<PutRequest> puts)
     {
+        // Most tenants are far below their quota, so the keys are looked up only if the worst case does not fit.
+        var worstCase = 0L;
+        foreach (var put in puts)
+            worstCase += RequestValidation.QuotaCost(put);
+        if (Admit(tenant, worstCase, addsKeys: true) == StoreError.None)
+            return StoreError.None;
         var (growth, addsKeys) = (0L, false);
         foreach (var put in puts)
         {
