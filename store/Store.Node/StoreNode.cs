@@ -263,15 +263,16 @@ public sealed class StoreNode : IAsyncDisposable
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
             StopOnFailureAsync(Task.Run(() => disks.RunAsync(stopping.Token), CancellationToken.None)),
-            StopOnFailureAsync(
-                new HistoryTrimmer(options, Loop, () => disks.FreeBytes, time, logger).RunAsync(stopping.Token)
-            ),
+            StopOnFailureAsync(CreateTrimmer(disks).RunAsync(stopping.Token)),
             StopOnFailureAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
 
     Scrubber CreateScrubber() =>
         new(options.Integrity, data, () => Engine, flusher, writer, Loop, time, logger, stopping.Token);
+
+    // A closure in RunAsync would also capture the initial state, and keep it in memory after a snapshot replaces it.
+    HistoryTrimmer CreateTrimmer(DiskMonitor disks) => new(options, Loop, () => disks.FreeBytes, time, logger);
 
     DiskMonitor CreateDiskMonitor() =>
         new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, time, logger);
