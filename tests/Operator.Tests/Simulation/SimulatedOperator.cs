@@ -199,6 +199,15 @@ sealed class SimulatedOperator : IDisposable
             if (feed.Read == table.History.Count)
                 feed.LastSyncedAt = time.GetUtcNow();
             var late = time.GetUtcNow() - feed.LastSyncedAt >= MaxLag;
+            // The StoreTenant watch draws no random numbers in runs without tenants, so their seeds replay as recorded.
+            if (
+                feed.Plural == "storetenants"
+                && !table.History.Skip(feed.Read).Any(change => change.Plural == feed.Plural)
+            )
+            {
+                feed.Read = table.History.Count;
+                continue;
+            }
             if (watches == WatchMode.Lagging && !late && random!.NextDouble() < 0.8)
                 continue;
             Deliver(
