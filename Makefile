@@ -27,6 +27,7 @@ help:
 	  'make release      Build images, chart, plugin, SBOMs and checksums in out/release (set VERSION=1.2.3)' \
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, chart and screenshot of the README' \
+	  'make console-libraries  Bundle the npm packages of the web console after changing their versions' \
 	  'make format       Format the C# code (CI checks the formatting)'
 
 build: sdk
@@ -109,6 +110,10 @@ crds:
 
 pictures:
 	@.ci/pictures
+
+.PHONY: console-libraries
+console-libraries:
+	@.ci/console-libraries
 
 format:
 	dotnet tool restore >/dev/null

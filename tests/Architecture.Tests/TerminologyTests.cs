@@ -16,8 +16,8 @@ public sealed class TerminologyTests
         $"{nameof(TerminologyTests)}.cs",
         "lock.json",
         "Kubernetes/definitions.txt",
-        "preact.js",
-        "NOTICE.txt",
+        "Pages/libraries.js",
+        "Pages/licenses.txt",
         ".bin",
         ".png",
     ];

@@ -57,7 +57,7 @@ public sealed class UnreadResponseTests
         await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
         using var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
-        const string Request = "GET /console/preact.js HTTP/1.1\r\nHost: store\r\n\r\n";
+        const string Request = "GET /console/libraries.js HTTP/1.1\r\nHost: store\r\n\r\n";
         var requests = string.Concat(Enumerable.Repeat(Request, 2_000));
         await client.GetStream().WriteAsync(AuthEnabledStore.Text(requests).Memory, Token);
         await WaitForAbortedResponseAsync(store);

@@ -1,4 +1,4 @@
-import { html } from './preact.js';
+import { html } from './libraries.js';
 import { call, endOf, shown } from './api.js';
 import { Failure, useTask } from './parts.js';
 

@@ -1,4 +1,4 @@
-import { html, render, useEffect, useState } from './preact.js';
+import { html, render, useEffect, useState } from './libraries.js';
 import { call, logIn, logOut, userName, onSessionExpired } from './api.js';
 import { Dialog, Failure, useTask } from './parts.js';
 import { Access } from './access.js';

@@ -1,4 +1,4 @@
-import { html, useState } from './preact.js';
+import { html, useState } from './libraries.js';
 import { call } from './api.js';
 import { Failure, ago, count, plural, size, time, usePolling } from './parts.js';
 

@@ -1,4 +1,4 @@
-import { html, useEffect, useRef, useState } from './preact.js';
+import { html, useEffect, useRef, useState } from './libraries.js';
 import { describeRange } from './access.js';
 import { DENIED, StoreError, call, keyOfText, permittedRanges, range, shown, stream } from './api.js';
 import { Change, Failure, count, plural, time, usePolling, useTask } from './parts.js';

@@ -1,4 +1,4 @@
-import { html, useState } from './preact.js';
+import { html, useState } from './libraries.js';
 import { call, shown, stream } from './api.js';
 import { useReadableRange } from './changes.js';
 import { commonDirectory, plural, time, usePolling, useTask } from './parts.js';

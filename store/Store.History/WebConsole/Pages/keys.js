@@ -1,4 +1,4 @@
-import { html, useEffect, useRef, useState } from './preact.js';
+import { html, useEffect, useRef, useState } from './libraries.js';
 import { DENIED, bytesOfText, call, endOf, keyOfText, permittedRanges, range, shown, stream } from './api.js';
 import { Difference, Failure, count, readable, size, time, useTask } from './parts.js';
 import { useRestore } from './restoring.js';

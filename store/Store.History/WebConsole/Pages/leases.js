@@ -1,4 +1,4 @@
-import { html, useState } from './preact.js';
+import { html, useState } from './libraries.js';
 import { call, shown } from './api.js';
 import { Failure, plural, usePolling } from './parts.js';
 

@@ -1,4 +1,4 @@
-import { html, useRef, useState } from './preact.js';
+import { html, useRef, useState } from './libraries.js';
 import { call, metrics } from './api.js';
 import { Window, useBackups } from './backups.js';
 import { Deletions } from './deletions.js';

@@ -1,4 +1,4 @@
-import { html, useEffect, useRef, useState } from './preact.js';
+import { html, useEffect, useRef, useState } from './libraries.js';
 import { StoreError, escaped, shown, textOfBytes } from './api.js';
 
 /** Runs a task whenever the inputs change, and returns its state. Starting a new run aborts the previous one. */

@@ -1,4 +1,4 @@
-import { html, useState } from './preact.js';
+import { html, useState } from './libraries.js';
 import { ABORTED, escaped, rangeContains, shown, stream } from './api.js';
 import { Change, Dialog, Failure, count, plural, useTask } from './parts.js';
 
