@@ -23,7 +23,7 @@ help:
 	  'make next-format  Build out/store-next/store with the next on-disk format, for the upgrade tests' \
 	  'make build        Build out/store/store and out/operator/store-operator' \
 	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
-	  'make images       Build the container images as out/images/store.tar and out/images/operator.tar' \
+	  'make images       Build the container images in out/images: store.tar, operator.tar and etcd.tar (kubeadm)' \
 	  'make release      Build images, chart, plugin, SBOMs and checksums in out/release (set VERSION=1.2.3)' \
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, chart and screenshot of the README' \

@@ -58,8 +58,15 @@ public static class Binaries
     /// The directory of the scripts that start a real Kubernetes cluster from packages, or <c>null</c> if that
     /// directory does not exist. It is expected next to the repository.
     /// </summary>
-    public static string? KubeScripts =>
-        Path.GetFullPath(Path.Combine(RepositoryRoot, "..", "shared", "kube")) is var directory
+    public static string? KubeScripts => SharedDirectory("kube");
+
+    /// <summary>
+    /// The directory of the script that starts hosts for kubeadm, or <c>null</c> if it does not exist.
+    /// </summary>
+    public static string? KubeadmScripts => SharedDirectory("kubeadm");
+
+    static string? SharedDirectory(string name) =>
+        Path.GetFullPath(Path.Combine(RepositoryRoot, "..", "shared", name)) is var directory
         && Directory.Exists(directory)
             ? directory
             : null;
