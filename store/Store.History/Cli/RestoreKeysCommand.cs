@@ -64,7 +64,7 @@ static class RestoreKeysCommand
         if (request is { OnlyDeleted: true, DeleteNew: true })
             throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
         var namespaceName = run.Parsed.GetValue(Namespace);
-        if (!request.Raw && KubernetesKeys.Contains(request.Key.Span))
+        if (!request.Raw && run.Keys.Name.StartsWith(KubernetesKey.DefaultPrefix, StringComparison.Ordinal))
             return PrintManifestsAsync(run, request, namespaceName);
         if (namespaceName is not null)
             throw new ConfigurationException(

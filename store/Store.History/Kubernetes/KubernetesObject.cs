@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using Store.Protocol.History;
+using Store.State;
 
 namespace Store.History.Kubernetes;
 
@@ -21,12 +23,14 @@ static class KubernetesObject
     /// </summary>
     public const int MaxNodes = 300_000;
 
-    static ReadOnlySpan<byte> ProtobufMagic => "k8s\0"u8;
-
-    static ReadOnlySpan<byte> EncryptedPrefix => "k8s:enc:"u8;
+    /// <summary>
+    /// Identifies the object that a change with values affects, or returns <c>null</c> for other keys.
+    /// </summary>
+    public static KubernetesKey? ObjectKey(this Change change) =>
+        (change.After ?? change.Before) is { } version ? KubernetesKey.Of(change.Key.Span, version.Value.Span) : null;
 
     /// <summary>Returns whether the API server encrypted the value. Only the API server has the key.</summary>
-    public static bool IsEncrypted(ByteString value) => value.Span.StartsWith(EncryptedPrefix);
+    public static bool IsEncrypted(ByteString value) => value.Span.StartsWith(KubernetesKey.EncryptedMagic);
 
     /// <inheritdoc cref="Read(ByteString, int, out bool)"/>
     public static JsonObject? Read(ByteString value) => Read(value, MaxNodes, out _);
@@ -45,8 +49,8 @@ static class KubernetesObject
         JsonObject? read = null;
         try
         {
-            if (value.Span.StartsWith(ProtobufMagic))
-                read = decoder.Envelope(value.Memory[ProtobufMagic.Length..]);
+            if (value.Span.StartsWith(KubernetesKey.ProtobufMagic))
+                read = decoder.Envelope(value.Memory[KubernetesKey.ProtobufMagic.Length..]);
             else if (value.Span.StartsWith("{"u8))
                 read = decoder.Json(value.Span) as JsonObject;
         }

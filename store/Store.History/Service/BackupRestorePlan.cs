@@ -48,7 +48,8 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
         {
             var keptBefore = Totals.Kept;
             var isLeased = key.Old is { Lease: not 0 } || key.New is { Lease: not 0 };
-            var kind = RestoreRules.Classify(restore, Totals, key.Key.Span, key.Old != null, key.New != null, isLeased);
+            var kubernetes = KubernetesKey.Of(key.Key.Span, (key.Old ?? key.New)!.Value.Span);
+            var kind = RestoreRules.Classify(restore, Totals, kubernetes, key.Old != null, key.New != null, isLeased);
             if (Totals.Kept > keptBefore)
                 Kept.Add(reader.LastWrite(ChangeKind.Created, key.Key), key.Key.Length);
             if (kind is null || !key.Differs)

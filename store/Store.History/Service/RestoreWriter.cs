@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Api;
+using Store.History.Kubernetes;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
@@ -157,7 +158,7 @@ public sealed class RestoreWriter(
         await foreach (var change in changes)
         {
             var isOutdated = plannedRevision != 0 && change.Position?.Revision > plannedRevision;
-            RequireAllowed(KubernetesKeys.Contains(change.Key.Span) && !isRaw, isOutdated);
+            RequireAllowed(!isRaw && change.ObjectKey() is not null, isOutdated);
             RequireWithinLimit(bytes += ChangeOverheadBytes + change.CalculateSize());
             if (bytes > reserved)
                 await context.ReserveAsync(
@@ -187,8 +188,8 @@ public sealed class RestoreWriter(
         if (bypassesApiServer)
             throw StatusMapping.ToException(
                 StatusCode.FailedPrecondition,
-                "these keys belong to Kubernetes, and writing them directly bypasses the API server; apply the objects'"
-                    + " YAML with kubectl, or use --raw to write the keys anyway"
+                "these keys belong to Kubernetes, and writing them directly bypasses the API server; restore the"
+                    + " objects with 'store restore', or use --raw to write the keys anyway"
             );
         if (isOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);

@@ -29,7 +29,7 @@ public sealed class ImportedBackend
             if (!value.IsEmpty)
                 Add(id, tombstone, BackendRows.Fields(id, tombstone, value.Span));
         }
-        live.Remove(ByteString.CopyFrom(KubernetesKeys.CompactRevision));
+        live.Remove(ByteString.CopyFrom(KubernetesKey.CompactRevision));
         SkippedKeys = live.Keys.Count(key => !keys.Contains(key.Span) && live.Remove(key));
         // In a snapshot that other clients share, a lease without any of the imported keys is not the tenant's.
         var used = live.Values.Select(key => key.Lease).ToHashSet();

@@ -73,16 +73,29 @@ public sealed class RestorePlan
             var oldRow = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
             Examined = (Examined.Keys + 1, Examined.Bytes + oldRow.Length);
             var keptBefore = Totals.Kept;
-            if (Classify(key, oldRow) is { } kind)
+            var kubernetes = KubernetesKeyOf(key, oldRow);
+            if (Classify(key, oldRow, kubernetes) is { } kind)
+            {
+                WritesKubernetesObjects |= kubernetes is not null;
                 restored.Add(Include(key, oldRow, kind));
+            }
             else if (Totals.Kept > keptBefore)
                 kept.Add(new(key, KindOfKept(key)), key.Entry.Key.Length);
         }
         return restored;
     }
 
+    /// <summary>Identifies a Kubernetes object. The row of a newer key is read only if its key has the form.</summary>
+    KubernetesKey? KubernetesKeyOf(ChangedKey key, ReadOnlyMemory<byte> oldRow)
+    {
+        if (!key.Existed && (!key.Exists || KubernetesKey.Guess(key.Entry.Key) is null))
+            return null;
+        var row = key.Existed ? oldRow : reader.LoadPinned(key.Entry.Found(key.After));
+        return KubernetesKey.Of(key.Entry.Key, Row.Fields(row.Span).Value);
+    }
+
     /// <summary>Returns the change to make to a key, or <c>null</c> if the key is left unchanged.</summary>
-    ChangeKind? Classify(ChangedKey key, ReadOnlyMemory<byte> oldRow)
+    ChangeKind? Classify(ChangedKey key, ReadOnlyMemory<byte> oldRow, KubernetesKey? kubernetes)
     {
         if (restore.RevertedRevision != 0 && key.After.Main.Value != restore.RevertedRevision)
         {
@@ -94,7 +107,7 @@ public sealed class RestorePlan
         }
         var isLeased =
             (key.Exists && key.Entry.Change.Lease != 0) || (key.Existed && Row.Fields(oldRow.Span).Lease != 0);
-        var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.Existed, key.Exists, isLeased);
+        var kind = RestoreRules.Classify(restore, Totals, kubernetes, key.Existed, key.Exists, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
         var currentRow = reader.LoadPinned(key.Entry.Found(key.After));
@@ -111,7 +124,6 @@ public sealed class RestorePlan
     RestoredKey Include(ChangedKey key, ReadOnlyMemory<byte> oldRow, ChangeKind kind)
     {
         IsOutdated |= restore.PlannedRevision != 0 && key.After.Main.Value > restore.PlannedRevision;
-        WritesKubernetesObjects |= KubernetesKeys.Contains(key.Entry.Key);
         Bytes += ResponseCost.ForRow(oldRow.Length);
         if (kind != ChangeKind.Deleted)
         {

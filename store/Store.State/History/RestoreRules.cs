@@ -17,11 +17,12 @@ public static class RestoreRules
     /// <paramref name="totals"/> where applicable. If the key exists in both states, the caller must still compare the
     /// values.
     /// </summary>
+    /// <param name="kubernetes">The Kubernetes object that the key stores, if any.</param>
     /// <param name="isLeased">Whether the key is attached to a lease in either state.</param>
     public static ChangeKind? Classify(
         Restore restore,
         RestoreTotals totals,
-        ReadOnlySpan<byte> key,
+        KubernetesKey? kubernetes,
         bool existed,
         bool exists,
         bool isLeased
@@ -29,7 +30,7 @@ public static class RestoreRules
     {
         if (exists && restore.OnlyDeleted)
             return null;
-        if (KubernetesKeys.IsEphemeral(key))
+        if (kubernetes is { Resource.IsEphemeral: true })
         {
             totals.Ephemeral++;
             return null;

@@ -15,7 +15,7 @@ public sealed class TenantRestorePlanner(Tenant tenant, KeyspaceUsage usage, IRe
     const int PageKeys = 256,
         PageBytes = 1 << 20;
 
-    readonly ByteString compactionKey = tenant.Keyspace.ToStored(ByteString.CopyFrom(KubernetesKeys.CompactRevision));
+    readonly ByteString compactionKey = tenant.Keyspace.ToStored(ByteString.CopyFrom(KubernetesKey.CompactRevision));
 
     /// <summary>The totals of the keys that have been planned so far.</summary>
     public TenantRestorePlan Totals { get; } = new() { UsedBytes = usage.Bytes };
