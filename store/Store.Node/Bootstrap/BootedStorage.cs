@@ -57,6 +57,8 @@ public sealed record BootedStorage(
     )
     {
         var started = Stopwatch.GetTimestamp();
+        if (EtcdImport.Run(options.DataDirectory, options.WalDirectory, FirstEntries, time) is { } original)
+            BootstrapLog.Imported(logger, original);
         var data = OpenDirectory(options);
         try
         {
@@ -113,6 +115,9 @@ public sealed record BootedStorage(
             throw;
         }
     }
+
+    static PersistRequest FirstEntries(RestoredEtcdLog log) =>
+        InitialMembership.Entries(MemberListJson.Parse(log.MembersJson));
 
     static DataDirectory OpenDirectory(NodeOptions options)
     {

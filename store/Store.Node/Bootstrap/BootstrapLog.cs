@@ -15,6 +15,9 @@ static partial class BootstrapLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "quarantined corrupt data; rebuilding from the other members")]
     public static partial void Quarantined(ILogger logger, string part);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "imported a data directory that etcdutl restored")]
+    public static partial void Imported(ILogger logger, string originalKeptIn);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "opened backend db")]
     public static partial void BackendOpened(ILogger logger, string path, string took);
 

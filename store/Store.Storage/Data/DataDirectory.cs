@@ -24,11 +24,12 @@ public sealed record OpenedStorage(
 /// <summary>
 /// A member's data directory, which this process locks exclusively.
 /// <code>
-///   DATA-DIR/            mode 0700
+///   DATA-DIR/            mode 0700; other entries, such as saved snapshots, are ignored
 ///     member/
 ///       lock             locked with flock for the lifetime of the process
 ///       identity         cluster ID, member ID and format version; written once, at initialization
 ///       peers            copy of the identity, and the other members (see PeersFile)
+///       snap             a regular file that prevents etcd from starting (see FenceEtcd)
 ///       wal/             Raft log
 ///         quarantine/    corrupt log, kept until the member has been rebuilt
 ///       quarantine/      corrupt state, kept until the member has been rebuilt
@@ -47,6 +48,7 @@ public sealed record OpenedStorage(
 public sealed partial class DataDirectory : IDisposable
 {
     const ulong Format = 1;
+    const string EtcdSnapshots = "snap";
     static readonly string[] MemberFiles =
     [
         "lock",
@@ -54,6 +56,7 @@ public sealed partial class DataDirectory : IDisposable
         "identity.tmp",
         "peers",
         "peers.tmp",
+        EtcdSnapshots,
         "wal",
         "state",
         DiskReserve.Name,
@@ -98,7 +101,7 @@ public sealed partial class DataDirectory : IDisposable
 
     string StateDirectory => System.IO.Path.Combine(Member, "state");
 
-    static string MemberDirectoryOf(string path) => System.IO.Path.Combine(path, "member");
+    internal static string MemberDirectoryOf(string path) => System.IO.Path.Combine(path, "member");
 
     /// <summary>Creates the directory if needed, locks it and reads its owner.</summary>
     /// <param name="walDirectory">A separate WAL directory, or <c>null</c> to use member/wal.</param>
@@ -109,10 +112,11 @@ public sealed partial class DataDirectory : IDisposable
         Disk.CreateDirectory(path);
         RequireStoreLayout(path);
         Disk.CreateDirectory(MemberDirectoryOf(path));
-        var directory = new DataDirectory(path, walDirectory, AcquireLock(path));
+        var directory = new DataDirectory(path, walDirectory, AcquireLock(path, MemberDirectoryOf(path)));
         try
         {
             directory.OpenReserves();
+            directory.FenceEtcd();
             directory.Inspect();
             return directory;
         }
@@ -123,14 +127,40 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
+    internal static bool ContainsEtcdData(string path) =>
+        Directory.Exists(System.IO.Path.Combine(MemberDirectoryOf(path), EtcdSnapshots));
+
+    /// <summary>
+    /// Prevents etcd from using the directory, for example after an installer has reverted to its default image. etcd
+    /// creates its snapshot directory before it reads or writes any data, and exits if a file has that name.
+    /// </summary>
+    void FenceEtcd()
+    {
+        var file = System.IO.Path.Combine(Member, EtcdSnapshots);
+        if (Disk.Exists(file))
+            return;
+        const string explanation =
+            "This data directory belongs to StoreCluster. Do not delete this file: it prevents etcd from starting"
+            + " here.\n";
+        Disk.Try(file, "cannot be written", () => File.WriteAllText(file, explanation));
+        Disk.SyncDirectory(Member);
+    }
+
     internal static void RequireStoreLayout(string path)
     {
         var member = MemberDirectoryOf(path);
-        if (File.Exists(System.IO.Path.Combine(member, "snap", "db")))
+        if (File.Exists(member))
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{path}: this is an etcd data directory; specify a different --data-dir and migrate the data with a"
-                    + $" snapshot"
+                $"{member}: this file blocks the data directory during a migration; finish it with `store kubeadm"
+                    + $" migrate` or undo it with `store kubeadm rollback`"
+            );
+        if (ContainsEtcdData(path))
+            throw new StorageException(
+                ExitCode.DataIncompatible,
+                $"{path}: this is an etcd data directory; start etcd on it and run `store kubeadm migrate` or `store"
+                    + $" migrate` (a member imports only the output of `etcdutl snapshot restore` that etcd has not"
+                    + $" used)"
             );
         if (!Directory.Exists(member))
             return;
@@ -164,9 +194,10 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    static SafeFileHandle AcquireLock(string path)
+    /// <summary>Locks the file "lock" in a subdirectory of the data directory <paramref name="path"/>.</summary>
+    internal static SafeFileHandle AcquireLock(string path, string subdirectory)
     {
-        var file = System.IO.Path.Combine(MemberDirectoryOf(path), "lock");
+        var file = System.IO.Path.Combine(subdirectory, "lock");
         try
         {
             // FileShare.None takes an exclusive flock, which the kernel releases when the process exits for any reason.
@@ -212,14 +243,6 @@ public sealed partial class DataDirectory : IDisposable
                 $"{Path}: the directory is accessible to other users (mode {Convert.ToString((int)mode, 8)}); mode 0700"
                     + $" is recommended"
             );
-        foreach (var entry in Directory.EnumerateFileSystemEntries(Path))
-        {
-            if (
-                System.IO.Path.GetFileName(entry)
-                is not ("member" or "lost+found" or "debug.sock" or "fixtures" or DirectorySalvage.ReportName)
-            )
-                notices.Add($"{entry}: unexpected file in the data directory");
-        }
         Identity = ReadIdentity(Path, WalDirectory);
         Peers = PeersFile.TryRead(Member);
     }

@@ -136,6 +136,14 @@ static class Disk
         SyncDirectory(Path.GetDirectoryName(to)!);
     }
 
+    /// <summary>Durably moves a directory within one file system. The destination must not exist.</summary>
+    internal static void MoveDirectory(string from, string to)
+    {
+        Try(from, $"cannot be moved to {to}", () => Directory.Move(from, to));
+        SyncDirectory(Path.GetDirectoryName(to)!);
+        SyncDirectory(Path.GetDirectoryName(from)!);
+    }
+
     /// <summary>
     /// Durably renames a file within its directory unless the destination exists. If several callers race for the same
     /// name, exactly one succeeds.

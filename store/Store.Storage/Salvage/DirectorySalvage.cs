@@ -93,7 +93,7 @@ public sealed class DirectorySalvage : IDisposable
     {
         if (!Disk.Exists(Path.Combine(source, "member")))
             throw new StorageException($"{source}: not a data directory (the 'member' subdirectory is missing)");
-        if (File.Exists(Path.Combine(source, "member", "snap", "db")))
+        if (DataDirectory.ContainsEtcdData(source))
             DataDirectory.RequireStoreLayout(source);
         if (DataDirectory.IsLocked(source))
             throw new StorageException(

@@ -118,7 +118,8 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             {
                 var kinds = new DirectoryInfo(Path.Combine(victim.DataDirectory, "member"))
                     .GetFiles("*", SearchOption.AllDirectories)
-                    .Where(file => file.Length > 0)
+                    // Nothing reads the content of "snap".
+                    .Where(file => file is { Length: > 0, Name: not "snap" })
                     .OrderBy(file => file.FullName, StringComparer.Ordinal)
                     .GroupBy(file => file.Extension is "" ? file.Name.Split('-')[0] : file.Extension)
                     // WAL and SST files contain the data, so they get more of the flips.

@@ -8,9 +8,17 @@ namespace EndToEnd.Tests;
 /// </summary>
 static class SnapshotRestore
 {
-    public static async Task RunAsync(LoopbackCluster cluster, MemberProcess member, string file, params string[] more)
+    public static Task RunAsync(LoopbackCluster cluster, MemberProcess member, string file, params string[] more) =>
+        RunAsync(cluster.Product == Product.Etcd ? Binaries.Etcdutl : Binaries.Store, cluster, member, file, more);
+
+    public static async Task RunAsync(
+        string tool,
+        LoopbackCluster cluster,
+        MemberProcess member,
+        string file,
+        params string[] more
+    )
     {
-        var tool = cluster.Product == Product.Etcd ? Binaries.Etcdutl : Binaries.Store;
         string[] arguments =
         [
             "snapshot",

@@ -53,6 +53,7 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     [Fact]
     public async Task An_etcd_data_directory_is_reported_as_incompatible()
     {
+        Directory.Delete(Path.Combine(directory, "member"), recursive: true);
         var snap = Directory.CreateDirectory(Path.Combine(directory, "member", "snap"));
         await File.WriteAllTextAsync(Path.Combine(snap.FullName, "db"), "", Token);
         await AssertExitCodeAsync(12);

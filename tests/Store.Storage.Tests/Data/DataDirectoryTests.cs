@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 using Xunit;
@@ -157,13 +158,24 @@ public sealed partial class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Unexpected_files_are_rejected_inside_the_member_directory_and_reported_outside_it()
+    public void A_file_in_place_of_the_member_directory_is_rejected()
+    {
+        Directory.CreateDirectory(directory["m"]);
+        File.WriteAllText(directory["m/member"], "");
+        Assert.Equal(ExitCode.DataIncompatible, Assert.Throws<StorageException>(() => Start()).ExitCode);
+    }
+
+    [Fact]
+    public void Unexpected_files_are_rejected_inside_the_member_directory_and_ignored_outside_it()
     {
         Start().Dispose();
-        File.WriteAllText(directory["m/notes.txt"], "");
+        File.WriteAllText(directory["m/snapshot.db"], "");
+        Directory.CreateDirectory(directory["m/previous-1/member/snap"]);
+        using (var member = Start())
+            Assert.Empty(member.Data.Notices);
         File.SetUnixFileMode(directory["m"], Disk.OwnerOnly | UnixFileMode.GroupRead);
         using (var member = Start())
-            Assert.Equal(2, member.Data.Notices.Count);
+            Assert.Single(member.Data.Notices);
         File.WriteAllText(directory["m/member/notes.txt"], "");
         Assert.Contains("notes.txt: unexpected file", AssertRejected(() => Start()), StringComparison.Ordinal);
     }

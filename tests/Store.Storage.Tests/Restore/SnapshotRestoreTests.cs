@@ -10,7 +10,7 @@ using Xunit;
 namespace Store.Storage.Tests;
 
 /// <summary>Tests restoring a snapshot file to a data directory that a member can start from.</summary>
-public sealed class SnapshotRestoreTests : IDisposable
+public sealed partial class SnapshotRestoreTests : IDisposable
 {
     static readonly DataOwner Identity = new(0xabc, new(8));
 

@@ -6,17 +6,16 @@ using static Store.Commands.CommandOptions;
 namespace Store.Commands.Etcdctl;
 
 /// <summary>
-/// Implements the subset of etcdctl that is needed inside a member's container, because the image contains no other
-/// executable. <c>endpoint health</c> and <c>version</c> support health checks. As in etcdctl 3.5 and earlier,
-/// <c>snapshot restore</c> and <c>snapshot status</c> are also available. They are needed because the upstream tool
-/// would create a data directory that StoreCluster rejects.
+/// Implements the subset of etcdctl that is needed in the store image, which contains no other executable.
+/// <c>endpoint health</c> and <c>version</c> support health checks. As in etcdctl 3.5 and earlier, <c>snapshot
+/// restore</c> and <c>snapshot status</c> are also available. The image for kubeadm has the upstream etcdctl instead.
 /// </summary>
 static class EtcdctlCommand
 {
     const string Unsupported =
         "this image supports only `etcdctl endpoint health`, `etcdctl snapshot restore` and `etcdctl version`. For"
         + " other commands, use the upstream etcdctl, which works with StoreCluster. It is available in the Debian"
-        + " package etcd-client, in the image registry.k8s.io/etcd, and at"
+        + " package etcd-client, in StoreCluster's image for kubeadm, and at"
         + " https://github.com/etcd-io/etcd/releases";
 
     const string Ignored = "Accepted for compatibility and ignored.";

@@ -1,0 +1,72 @@
+using Store.Raft;
+using Store.State;
+
+namespace Store.Storage;
+
+/// <summary>
+/// Converts a data directory that <c>etcdutl snapshot restore</c> has just created, so that recovery playbooks written
+/// for etcd work unchanged. The member keeps the IDs, the membership and the revision that etcd would start with.
+/// <code>
+///   1. Restore member/snap/db into import/new/member.   After a crash, the import starts over.
+///   2. Move member to import/member.                    From here on, the import is completed after a crash.
+///   3. Move import/new/member to member.
+///   4. Rename import to previous-TIME.
+/// </code>
+/// </summary>
+static class EtcdImport
+{
+    /// <summary>Imports the directory if etcdutl restored it, or completes an interrupted import.</summary>
+    /// <param name="firstEntries">Returns the initial membership entries for the members in etcd's WAL.</param>
+    /// <returns>The directory that keeps etcd's files, or <c>null</c> if there was nothing to import.</returns>
+    /// <exception cref="StorageException">The import failed. etcd's files are unchanged.</exception>
+    public static string? Run(
+        string path,
+        string? walDirectory,
+        Func<RestoredEtcdLog, PersistRequest> firstEntries,
+        TimeProvider time
+    )
+    {
+        path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        var import = Path.Combine(path, "import");
+        var (member, original) = (DataDirectory.MemberDirectoryOf(path), DataDirectory.MemberDirectoryOf(import));
+        var staged = Path.Combine(import, "new");
+        if (!Directory.Exists(original) && ReadLog(path, walDirectory) is null)
+            return null;
+        Disk.CreateDirectory(import);
+        using var held = DataDirectory.AcquireLock(path, import);
+        if (!Directory.Exists(original))
+        {
+            // Read the WAL again, because another process may have finished the import before the lock was acquired.
+            if (ReadLog(path, walDirectory) is not { } log)
+                return null;
+            Stage(Path.Combine(member, "snap", "db"), staged, walDirectory, log.Owner, firstEntries(log));
+            Disk.MoveDirectory(member, original);
+        }
+        if (!Disk.Exists(member) && Disk.Exists(DataDirectory.MemberDirectoryOf(staged)))
+            Disk.MoveDirectory(DataDirectory.MemberDirectoryOf(staged), member);
+        SnapshotRestore.Remove(staged, keepDirectory: false);
+        var kept = Path.Combine(path, $"previous-{time.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}");
+        Disk.MoveDirectory(import, kept);
+        // The directory may have been restored again since an interrupted import.
+        return Run(path, walDirectory, firstEntries, time) ?? kept;
+    }
+
+    static RestoredEtcdLog? ReadLog(string path, string? walDirectory)
+    {
+        if (!DataDirectory.ContainsEtcdData(path))
+            return null;
+        // A separate WAL directory can still contain the WAL of an earlier restore.
+        var inside = Path.Combine(DataDirectory.MemberDirectoryOf(path), "wal");
+        return RestoredEtcdLog.Read(Directory.Exists(inside) ? inside : walDirectory ?? inside);
+    }
+
+    static void Stage(string database, string staged, string? walDirectory, DataOwner owner, PersistRequest first)
+    {
+        if (Directory.Exists(staged) && walDirectory is not null)
+            WalFiles.Clear(walDirectory);
+        SnapshotRestore.Remove(staged, keepDirectory: false);
+        // etcdutl has verified and removed the hash, and has applied --bump-revision and --mark-compacted.
+        using var snapshot = SnapshotArchive.Open(database, HashCheck.Skipped);
+        SnapshotRestore.Run(snapshot.Read, staged, walDirectory, owner, first, new(0, MarkCompacted: false));
+    }
+}
