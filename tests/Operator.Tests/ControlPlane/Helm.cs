@@ -5,6 +5,7 @@ namespace Operator.Tests;
 
 static class Helm
 {
+    /// <summary>Returns the exit code and standard output, followed by standard error if Helm failed.</summary>
     public static async Task<(int Code, string Output)> RunAsync(params string[] arguments)
     {
         var helm = (Environment.GetEnvironmentVariable("PATH") ?? "")
@@ -17,6 +18,6 @@ static class Helm
         )!;
         var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (process.ExitCode, await output + await error);
+        return (process.ExitCode, await output + (process.ExitCode == 0 ? "" : await error));
     }
 }

@@ -3,42 +3,22 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>
-/// A Helm release that contains only a StoreCluster with the same name as the release. The release's values are the
-/// StoreCluster's spec.
-/// </summary>
-sealed class HelmRelease : IAsyncDisposable
+/// <summary>A Helm release in the default namespace. Every method throws if Helm fails.</summary>
+sealed class HelmRelease(string name, string chart) : IAsyncDisposable
 {
-    readonly DirectoryInfo chart = Directory.CreateTempSubdirectory("storecluster-chart-");
-    readonly string name;
+    /// <summary>Installs or upgrades the release and lets Helm wait until it is ready.</summary>
+    public Task UpgradeAndWaitAsync(string values) =>
+        HelmAsync(["upgrade", name, chart, "--install", "--values=-", "--wait", "--timeout=3m"], values);
 
-    public HelmRelease(string name)
-    {
-        this.name = name;
-        File.WriteAllText(Path.Combine(chart.FullName, "Chart.yaml"), "{apiVersion: v2, name: store, version: 1.0.0}");
-        File.WriteAllText(
-            Path.Combine(chart.CreateSubdirectory("templates").FullName, "storecluster.yaml"),
-            """
-            apiVersion: storecluster.io/v1beta1
-            kind: StoreCluster
-            metadata:
-              name: {{ .Release.Name }}
-            spec: {{ toJson .Values }}
-            """
-        );
-    }
+    /// <summary>Runs the test hooks of the chart and its dependencies.</summary>
+    public Task TestAsync() => HelmAsync(["test", name, "--timeout=3m"]);
 
-    /// <summary>Installs or upgrades the release and lets Helm wait until it is ready. Throws if Helm fails.</summary>
-    public Task UpgradeAndWaitAsync(string spec) =>
-        HelmAsync(["upgrade", name, chart.FullName, "--install", "--values=-", "--wait", "--timeout=3m"], spec);
+    public Task UninstallAsync() =>
+        HelmAsync(["uninstall", name, "--ignore-not-found", "--cascade=foreground", "--wait", "--timeout=3m"]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await HelmAsync(["uninstall", name, "--ignore-not-found"], input: null);
-        chart.Delete(recursive: true);
-    }
+    public async ValueTask DisposeAsync() => await UninstallAsync();
 
-    static async Task HelmAsync(string[] arguments, string? input)
+    static async Task HelmAsync(string[] arguments, string? input = null)
     {
         var stop = TestContext.Current.CancellationToken;
         string[] all = [.. arguments, "--namespace=default"];

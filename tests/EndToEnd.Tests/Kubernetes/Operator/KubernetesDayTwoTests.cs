@@ -1,4 +1,5 @@
 using System.Text.Json;
+using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -19,23 +20,23 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
     public async Task Helm_waits_for_suspend_and_resume_and_a_StorageClass_change_loses_no_writes()
     {
         demo.RequireKubernetes();
-        await using var release = new HelmRelease(Name);
+        await using var release = new HelmRelease(Name, Path.Combine(Binaries.RepositoryRoot, "charts/store-cluster"));
         try
         {
-            await release.UpgradeAndWaitAsync(Spec(suspend: false));
+            await release.UpgradeAndWaitAsync(Values(suspend: false));
             await using var client = new WritingClient(await demo.ClientEndpointAsync(Name));
             await client.WaitForNextWriteAsync();
 
             // The test does no polling of its own, so the cluster must have reached each state by the time Helm
             // returns.
-            await release.UpgradeAndWaitAsync(Spec(suspend: true));
+            await release.UpgradeAndWaitAsync(Values(suspend: true));
             var suspended = await StoreClusterFixture.StatusAsync(Name);
             Assert.Equal(
                 ("Suspended", "False"),
                 (StoreClusterFixture.Reason(suspended, "Ready"), StoreClusterFixture.Condition(suspended, "Available"))
             );
             Assert.Empty(await PodsAndBudgetsAsync());
-            await release.UpgradeAndWaitAsync(Spec(suspend: false));
+            await release.UpgradeAndWaitAsync(Values(suspend: false));
             var resumed = await StoreClusterFixture.StatusAsync(Name);
             Assert.Equal("MembersReady", StoreClusterFixture.Reason(resumed, "Ready"));
             Assert.Contains("poddisruptionbudget", await PodsAndBudgetsAsync(), StringComparison.Ordinal);
@@ -86,14 +87,15 @@ public sealed class KubernetesDayTwoTests(KubernetesDemo demo, ITestOutputHelper
 
     static Task PatchAsync(string spec) => StoreClusterFixture.PatchAsync(spec, Name);
 
-    static string Spec(bool suspend) =>
+    static string Values(bool suspend) =>
         $$"""
-            replicas: 1
-            suspend: {{(suspend ? "true" : "false")}}
-            storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
-            podTemplate:
-              spec:
-                securityContext: {runAsUser: 1000680000, runAsGroup: 1000680000, fsGroup: 1000680000}
+            spec:
+              replicas: 1
+              suspend: {{(suspend ? "true" : "false")}}
+              storage: {size: 1Gi, retentionPolicy: {whenDeleted: Delete} }
+              podTemplate:
+                spec:
+                  securityContext: {runAsUser: 1000680000, runAsGroup: 1000680000, fsGroup: 1000680000}
             """;
 
     static async Task DeleteAsync() =>
