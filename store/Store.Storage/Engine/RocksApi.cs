@@ -12,7 +12,7 @@ sealed class RocksException(string message) : Exception(message);
 /// </summary>
 static unsafe partial class RocksApi
 {
-    const string Library = "rocksdb";
+    internal const string Library = "rocksdb";
 
     /// <summary>
     /// Throws a <see cref="RocksException"/> if the last call returned an error, and frees the native message.

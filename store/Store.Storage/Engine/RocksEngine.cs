@@ -83,14 +83,6 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         {
             throw Describe(directory, "the database cannot be opened", e);
         }
-        catch (DllNotFoundException e)
-        {
-            throw new StorageException(
-                "cannot load librocksdb.so; it must be in the same directory as the executable, as in the output of"
-                    + " `make build`",
-                e
-            );
-        }
     }
 
     public bool IsCorrupt => Corruption.IsCorrupt;

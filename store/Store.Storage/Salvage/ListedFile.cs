@@ -67,8 +67,6 @@ sealed partial record ListedFile(string Name, byte[] FirstKey, byte[] LastKey, u
 
     static unsafe partial class Native
     {
-        const string Library = "rocksdb";
-
         [LibraryImport(Library)]
         internal static partial nint rocksdb_livefiles(nint database);
 
