@@ -17,6 +17,7 @@ help:
 	  'make demo-tenants Show tenant isolation, quotas and restore on three temporary local members' \
 	  'make test         Run the short test suite (about 10 minutes)' \
 	  'make test-all     Run all tests, including end-to-end and etcd comparison tests (about 30 minutes)' \
+	  'make test-k3s     Run all tests with K3s in Docker, as the GitHub workflow does (requires root)' \
 	  'make soak         Run the randomized and load tests at full length (several hours)' \
 	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
 	  'make bench        Benchmark against etcd (BENCH_ARGS="--quick" for a short run)' \
@@ -24,7 +25,8 @@ help:
 	  'make build        Build out/store/store and out/operator/store-operator' \
 	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
 	  'make images       Build the container images in out/images: store.tar, operator.tar and etcd.tar (kubeadm)' \
-	  'make release      Build images, chart, plugin, SBOMs and checksums in out/release (set VERSION=1.2.3)' \
+	  'make release      Build binaries, images, charts, plugin and SBOMs in out/release (set VERSION=1.2.3)' \
+	  'make lint         Check the lock files, scripts, workflows and formatting (requires micromamba)' \
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, chart and screenshot of the README' \
 	  'make console-libraries  Bundle the npm packages of the web console after changing their versions' \
@@ -104,6 +106,20 @@ images:
 
 release:
 	@.ci/release "$(VERSION)"
+
+# The GitHub workflows call these targets.
+.PHONY: lint test-k3s check-release publish
+lint: sdk
+	@.ci/lint
+
+test-k3s: sdk
+	@.ci/test-k3s
+
+check-release:
+	@.ci/check-binary out/release/store-$(VERSION)-linux-$(ARCH) out/release/librocksdb-$(VERSION)-linux-$(ARCH).so
+
+publish:
+	@.ci/publish "$(VERSION)"
 
 crds:
 	dotnet run --project operator/Operator.Controller -- crds crds charts/store-operator/crd-bases

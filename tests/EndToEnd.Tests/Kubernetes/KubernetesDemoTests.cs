@@ -59,7 +59,7 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
     [Fact]
     public async Task Prometheus_scrapes_the_operator_and_every_member()
     {
-        demo.RequirePodAddresses();
+        demo.RequireKubernetes();
         await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Cancellation);
         await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Cancellation);
         await prometheus.UntilAsync("count(up{job=\"store-operator\"} == 1) >= bool 1", 1, Cancellation);
@@ -95,7 +95,7 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
     [Fact]
     public async Task Every_dashboard_query_returns_data()
     {
-        demo.RequirePodAddresses();
+        demo.RequireKubernetes();
         await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Cancellation);
         await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Cancellation);
         var panels =

@@ -14,21 +14,17 @@ public sealed class KubernetesInstallation : ICollectionFixture<KubernetesDemo>;
 public sealed class KubernetesDemo : IAsyncLifetime
 {
     readonly string? log = Environment.GetEnvironmentVariable("DEMO_LOG");
-    readonly IKubernetes? kubernetes = KubernetesSelector.Of(
-        Environment.GetEnvironmentVariable(KubernetesSelector.Variable),
-        Environment.GetEnvironmentVariable("KUBECONFIG")
-    );
 
-    public bool HasKubernetes => kubernetes is not null;
-
-    /// <summary>Whether this process can reach pods by IP address.</summary>
-    public bool CanReachPods => kubernetes?.CanReachPods == true;
+    /// <summary>
+    /// Whether KUBECONFIG is set. This process must be able to reach the cluster's pods and Services.
+    /// </summary>
+    public bool HasKubernetes { get; } = Environment.GetEnvironmentVariable("KUBECONFIG") is { Length: > 0 };
 
     public string Output { get; private set; } = "";
 
     public async ValueTask InitializeAsync()
     {
-        if (kubernetes is null)
+        if (!HasKubernetes)
             return;
         if (log is not null)
         {
@@ -37,7 +33,6 @@ public sealed class KubernetesDemo : IAsyncLifetime
                 throw new InvalidOperationException($"make demo failed:\n{Output}");
             return;
         }
-        await kubernetes.StartAsync(CancellationToken.None);
         // A killed test run leaves its StoreCluster behind. Remove it, because it would already be Ready when the demo
         // applies the manifest.
         await RemoveAsync();
@@ -49,31 +44,22 @@ public sealed class KubernetesDemo : IAsyncLifetime
         Assert.SkipUnless(
             HasKubernetes,
             "requires a Kubernetes cluster; set KUBECONFIG (and LOAD_IMAGE unless the cluster is kind, k3d or"
-                + " minikube), or set E2E_CLUSTER=k3s if Docker is available"
+                + " minikube), or run `make test-k3s` if Docker is available"
         );
-
-    public void RequirePodAddresses()
-    {
-        RequireKubernetes();
-        Assert.SkipUnless(
-            CanReachPods,
-            "requires pod IP addresses that are reachable from this process, which K3s in Docker does not provide"
-        );
-    }
 
     /// <summary>Returns the endpoint at which this process can reach the client Service of a StoreCluster.</summary>
     internal async Task<ClientEndpoint> ClientEndpointAsync(string name)
     {
         RequireKubernetes();
-        return await ClientEndpoint.OpenAsync(name, await kubernetes!.EndpointAsync(name));
+        var address = await Kubectl.RunAsync("get", "service", name, "-o", "jsonpath={.spec.clusterIP}");
+        return await ClientEndpoint.OpenAsync(name, $"http://{address}:2379");
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (kubernetes is null || log is not null)
+        if (!HasKubernetes || log is not null)
             return;
         await RemoveAsync();
-        await kubernetes.DisposeAsync();
     }
 
     static async Task RemoveAsync() =>

@@ -177,10 +177,8 @@ public sealed class KubernetesBackupTests(KubernetesDemo demo)
     /// Evaluates the chart's alert rule without its one-minute delay. The alert must fire only for the cluster whose
     /// credentials are denied, and must resolve once that cluster has valid credentials.
     /// </summary>
-    async Task AssertAlertFiresAndResolvesAsync(ObjectServer bucket)
+    static async Task AssertAlertFiresAndResolvesAsync(ObjectServer bucket)
     {
-        if (!demo.CanReachPods)
-            return;
         const string firing = "ALERTS{alertname=\"StoreBackupTooOld\",alertstate=\"firing\"}";
         await using var prometheus = await Prometheus.StartAsync(
             await Kubectl.GetAsync("pods", "-n", "store-system"),

@@ -225,6 +225,10 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
     public async Task Volumes_are_expanded_in_place()
     {
         demo.RequireKubernetes();
+        Assert.SkipWhen(
+            await Kubectl.RunAsync("get", "storageclass", "-o", "jsonpath={.items[*].allowVolumeExpansion}") is "",
+            "requires a StorageClass that allows volume expansion"
+        );
         await StoreClusterFixture.PatchAsync("""{"storage":{"size":"2Gi"}}""");
         await StoreClusterFixture.UntilAsync("three ready members", status =>
             StoreClusterFixture.IsReadyWith(status, 3)

@@ -53,6 +53,10 @@ public sealed class KubernetesSampleTests(KubernetesDemo demo)
     public async Task The_production_sample_becomes_ready_and_is_backed_up()
     {
         demo.RequireKubernetes();
+        Assert.SkipWhen(
+            (await Kubectl.GetAsync("nodes")).GetProperty("items").GetArrayLength() < 3,
+            "requires three nodes, because the sample places each member on its own node"
+        );
         await using var bucket = await ObjectServer.StartAsync();
         var text = await File.ReadAllTextAsync(
             Path.Combine(DirectoryPath, "storecluster-production.yaml"),

@@ -101,7 +101,7 @@ public sealed class KubernetesTenantTests(KubernetesDemo demo, ITestOutputHelper
     [Fact]
     public async Task A_namespace_that_is_not_allowed_gets_a_condition_and_nothing_else()
     {
-        demo.RequirePodAddresses();
+        demo.RequireKubernetes();
         const string Outsider = "outsider";
         await CreateNamespaceAsync(Outsider, isAllowed: false);
         await ApplyTenantAsync(Outsider);
@@ -118,7 +118,7 @@ public sealed class KubernetesTenantTests(KubernetesDemo demo, ITestOutputHelper
     [Fact]
     public async Task The_data_outlives_a_StoreTenant_with_Retain_but_not_with_Delete()
     {
-        demo.RequirePodAddresses();
+        demo.RequireKubernetes();
         const string Owner = "keeper";
         await CreateNamespaceAsync(Owner);
         using var first = await ConnectAsync(Owner, await CreateTenantAsync(Owner));
@@ -144,7 +144,7 @@ public sealed class KubernetesTenantTests(KubernetesDemo demo, ITestOutputHelper
 
     void RequireHostedPods()
     {
-        demo.RequirePodAddresses();
+        demo.RequireKubernetes();
         LocalNodes.Require();
     }
 
