@@ -65,7 +65,10 @@ public static class HistoryMethods
             {
                 Validate = request => RequireKey(request.Key),
                 Subject = request =>
-                    new(request, RequiredAccess.Restore(request.Key, request.RangeEnd)) { IsDryRun = request.DryRun },
+                    new(request, RequiredAccess.Restore(request.Key, request.RangeEnd))
+                    {
+                        IsDryRun = request.DryRun || request.CheckOnly,
+                    },
             },
             // The handler checks permissions for the keys that the revision changed. The check cannot happen here,
             // because the list of keys may exist only in backups.
@@ -76,7 +79,8 @@ public static class HistoryMethods
                 "history/revert"
             )
             {
-                Subject = request => new(request) { Revision = request.Revision, IsDryRun = request.DryRun },
+                Subject = request =>
+                    new(request) { Revision = request.Revision, IsDryRun = request.DryRun || request.CheckOnly },
             },
         ];
 

@@ -43,7 +43,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     {
         // A page may end in the middle of a revision, in which case the next page starts in that revision.
         var until = request.Before.Number > 0 ? request.Before.Revision : request.Before.Revision - 1;
-        var since = request.Since is null ? null : At(request.Since);
+        var since = request.Since is null ? null : Since(request.Since, until);
         var plan = since is null ? At(new() { Revision = until }) : Between(since.Until, until);
         using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
         var first = state.History.Oldest;
@@ -82,6 +82,21 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
                 ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(pointInTime.TimeMs))
                 : new RecoveryTarget.Revision(pointInTime.Revision)
         );
+
+    /// <summary>Resolves the start of a list. A time before all usable backups selects the oldest of them.</summary>
+    RecoveryPlan Since(PointInTime since, long until)
+    {
+        var oldest = content
+            .Backups.Where(backup => backup.IsFull)
+            .OrderBy(backup => backup.To)
+            .FirstOrDefault(backup =>
+                backup.To <= until && RecoveryPlan.Covering(content.Backups, backup.To, until) is not null
+            );
+        return
+            since.PointCase == PointInTime.PointOneofCase.TimeMs && since.TimeMs < oldest?.Time.ToUnixTimeMilliseconds()
+            ? At(new() { Revision = oldest.To })
+            : At(since);
+    }
 
     RecoveryPlan Between(long since, long until) =>
         RecoveryPlan.Covering(content.Backups, since, until)

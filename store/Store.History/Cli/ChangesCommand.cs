@@ -82,6 +82,8 @@ static class ChangesCommand
                     await run.Out.WriteLineAsync(ChangeFormat.Line(change, keyWidth));
                 total++;
             }
+            if (response.HistoryStart.Length > 0)
+                await run.Error.WriteLineAsync($"Older changes are not available, because {response.HistoryStart}");
             if (response.More)
                 await run.Out.WriteLineAsync($"More changes exist. Use --limit {2 * total} to list more.");
         }

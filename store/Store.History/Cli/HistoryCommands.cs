@@ -25,6 +25,12 @@ public static class HistoryCommands
         Description = "Output format. The json format prints each response in the JSON encoding of the gRPC gateway.",
     };
 
+    static readonly Option<string> Tenant = new("--tenant")
+    {
+        HelpName = "NAME",
+        Description = "Select the keys of this tenant, under the names that it uses. Requires root.",
+    };
+
     public static IEnumerable<Command> Create() =>
         [
             ChangesCommand.Create(),
@@ -47,7 +53,7 @@ public static class HistoryCommands
     /// </param>
     public static Command WithAction(this Command command, Func<HistoryInvocation, Task<int>> run, Option? when)
     {
-        foreach (var option in ConnectionOptions.All.Prepend(Format))
+        foreach (var option in ConnectionOptions.All.Prepend(Tenant).Prepend(Format))
             command.Add(option);
         // The NameOf method rejects extra arguments with a more specific message than the parser would.
         command.TreatUnmatchedTokensAsErrors = false;
@@ -57,6 +63,7 @@ public static class HistoryCommands
             try
             {
                 using var connection = await HistoryConnection.OpenAsync(parsed);
+                connection.Tenant = parsed.GetValue(Tenant);
                 return await run(new(parsed, connection, keys));
             }
             catch (Exception exception) when (exception is BackupException or RpcException)

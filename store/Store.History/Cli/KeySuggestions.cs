@@ -29,7 +29,7 @@ static class KeySuggestions
                 return $" Did you mean /{name}?";
             return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.IsValid(name)
                 ? $" Did you mean {missingOption} {name}?"
-                : await SuggestTenantUserAsync(run);
+                : await SuggestTenantAsync(run);
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
@@ -43,8 +43,10 @@ static class KeySuggestions
     /// Returns a suggestion like <see cref="FindAsync"/> if the caller is root and the cluster has tenants, because
     /// root does not find a tenant's keys under the names that the tenant uses.
     /// </summary>
-    public static async Task<string> SuggestTenantUserAsync(HistoryInvocation run)
+    static async Task<string> SuggestTenantAsync(HistoryInvocation run)
     {
+        if (run.Connection.Tenant is not null)
+            return "";
         try
         {
             var list = await run.Connection.Member.InvokeAsync(
@@ -54,9 +56,7 @@ static class KeySuggestions
                         .ResponseAsync,
                 CancellationToken.None
             );
-            return list.Tenants.Count > 0
-                ? " To select a tenant's keys, connect as one of its users with the role store:history instead of root."
-                : "";
+            return list.Tenants.Count > 0 ? " To select a tenant's keys, add --tenant NAME." : "";
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {

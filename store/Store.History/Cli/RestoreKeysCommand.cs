@@ -1,8 +1,10 @@
 using System.CommandLine;
+using Store.History.KubernetesApi;
 using Store.History.KubernetesRestore;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.State;
+using Store.Telemetry.Logging;
 
 namespace Store.History.Cli;
 
@@ -10,14 +12,16 @@ namespace Store.History.Cli;
 static class RestoreKeysCommand
 {
     const string Description = $"""
-        Restore deleted or changed keys to a point in time.
+        Restore deleted or changed keys or Kubernetes objects to a point in time.
 
         For example:
           store restore /config/ --to 10m
-          store restore /registry/ --to 10m --namespace shop | kubectl apply -f -
+          store restore --namespace shop
+          store restore --namespace shop --resource deployment/web --to 10m
 
         The command prints its plan and prompts for confirmation before it writes.
-        Kubernetes objects (/registry/) are only printed as manifests. To write them directly, pass --raw.
+        Kubernetes objects are restored through the API server. To write their keys directly, pass --raw.
+        Without --to, the latest deletion of the namespace or object is undone, and existing objects are unchanged.
         Keys attached to a lease are never restored, because that could revive an expired lock or leader.
         {HistoryCommands.SyntaxHelp}
         """;
@@ -25,30 +29,77 @@ static class RestoreKeysCommand
     static readonly Option<string> To = HistoryCommands.CreatePointInTimeOption(
             "--to",
             "--at",
-            "Point in time to restore to. Required."
+            "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
         ),
-        Namespace = new("--namespace") { HelpName = "NAME", Description = "Print only objects in this namespace." };
+        Namespace =
+            new("--namespace", "-n")
+            {
+                HelpName = "NAME",
+                Description = "Restore this Kubernetes namespace and its objects.",
+            },
+        As = new("--as") { HelpName = "USER", Description = "Write namespaced objects as this Kubernetes user." },
+        Timeout =
+            new("--timeout")
+            {
+                HelpName = "DURATION",
+                Description = "Time to wait for terminating objects to disappear (default: 5m).",
+            };
+
+    static readonly Option<string[]> Resources = new("--resource")
+    {
+        HelpName = "TYPE[/NAME]",
+        Description = "Restore only these Kubernetes objects, such as secrets or deployment/web. Can be repeated.",
+    };
 
     static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Leave existing keys unchanged." },
-        DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." },
-        Children = new("--children") { Description = "Also print objects that a controller would recreate." };
+        DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." };
 
-    public static Command Create() =>
-        new Command("restore", Description)
+    static readonly Option[] ObjectOptions = [Namespace, Resources, As, Timeout, .. Kubeconfig.Options];
+
+    public static Command Create()
+    {
+        var command = new Command("restore", Description)
         {
-            new Argument<string>("KEY"),
+            new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne },
             To,
             OnlyDeleted,
             DeleteNew,
             RestoreWorkflow.DryRun,
             RestoreWorkflow.Yes,
             RestoreWorkflow.Raw,
-            Namespace,
-            Children,
             HistoryCommands.Prefix,
-        }.WithAction(RunAsync, To);
+        };
+        foreach (var option in ObjectOptions)
+            command.Add(option);
+        return command.WithAction(RunAsync, To);
+    }
 
     static Task<int> RunAsync(HistoryInvocation run)
+    {
+        if (run.Has(OnlyDeleted) && run.Has(DeleteNew))
+            throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
+        var objectOption = Array.Find(ObjectOptions, option => run.Parsed.GetResult(option) is { Implicit: false });
+        if (objectOption is not null && run.Has(RestoreWorkflow.Raw))
+            throw new ConfigurationException(
+                $"{objectOption.Name} cannot be used with --raw, which writes keys instead of objects; specify a key"
+                    + " prefix instead, for example 'store restore PREFIX/secrets/NAMESPACE/ --only-deleted --raw'"
+            );
+        var hasFilter = run.Parsed.GetValue(Namespace) is not null || run.Parsed.GetValue(Resources) is [_, ..];
+        if (run.Keys is { Name: "", HasPrefixFlag: false } && !hasFilter)
+            throw new ConfigurationException(
+                "specify the key to restore, or --namespace; to restore all keys, use \"\" with --prefix"
+            );
+        var undoesDeletion =
+            run.Parsed.GetValue(To) is null
+            && run.Keys.IsSingleKey
+            && !run.Has(RestoreWorkflow.Raw)
+            && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
+        return objectOption is not null || undoesDeletion
+            ? RestoreObjectsAsync(run, run.GetPointInTime(To))
+            : RestoreKeysAsync(run);
+    }
+
+    static Task<int> RestoreKeysAsync(HistoryInvocation run)
     {
         var request = new RestoreRequest
         {
@@ -59,35 +110,34 @@ static class RestoreKeysCommand
             DeleteNew = run.Has(DeleteNew),
             Raw = run.Has(RestoreWorkflow.Raw),
         };
-        if (run.Keys is { Name: "", HasPrefixFlag: false })
-            throw new ConfigurationException("specify the key to restore; to restore all keys, use \"\" with --prefix");
-        if (request is { OnlyDeleted: true, DeleteNew: true })
-            throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
-        var namespaceName = run.Parsed.GetValue(Namespace);
-        if (!request.Raw && run.Keys.Name.StartsWith(KubernetesKey.DefaultPrefix, StringComparison.Ordinal))
-            return PrintManifestsAsync(run, request, namespaceName);
-        if (namespaceName is not null)
-            throw new ConfigurationException(
-                request.Raw
-                    ? $"--namespace cannot be used with --raw, which writes keys instead of objects; specify a key"
-                        + $" prefix in that namespace instead, for example 'store restore"
-                        + $" /registry/secrets/{namespaceName}/ --only-deleted --raw'"
-                    : "--namespace applies only to Kubernetes objects; specify /registry/ or a prefix under it"
-            );
-        return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, planned =>
+        return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
         {
-            (request.PlannedRevision, request.DryRun) = (planned ?? 0, planned is null);
+            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.PlannedRevision = planned;
             return run.Connection.RestoreAsync(request);
-        }).RunAsync();
+        }).RunAsync(_ => RestoreObjectsAsync(run, request.To));
     }
 
-    static async Task<int> PrintManifestsAsync(HistoryInvocation run, RestoreRequest request, string? namespaceName)
+    static Task<int> RestoreObjectsAsync(HistoryInvocation run, PointInTime? to)
     {
-        var filter = new ObjectFilter(run.Keys, namespaceName, request.OnlyDeleted, run.Has(Children));
-        var printer = new ManifestPrinter(run.Connection, filter, request, run.Out, run.Error);
-        var exitCode = await printer.PrintAsync();
-        if (printer.IsEmpty && await KeySuggestions.SuggestTenantUserAsync(run) is { Length: > 0 } suggestion)
-            await run.Error.WriteLineAsync(suggestion.TrimStart());
-        return exitCode;
+        if (run.Has(DeleteNew))
+            throw new ConfigurationException("--delete-new does not apply to Kubernetes objects; use kubectl delete");
+        var request = new ObjectRestoreRequest
+        {
+            To = to,
+            Keys = run.Keys.IsSingleKey ? [run.Keys.Name] : [],
+            KeyPrefix = run.Keys.IsSingleKey ? "" : run.Keys.Name,
+            Namespace = run.Parsed.GetValue(Namespace),
+            Resources = run.Parsed.GetValue(Resources) ?? [],
+            OnlyDeleted = run.Has(OnlyDeleted),
+            User = run.Parsed.GetValue(As),
+        };
+        if (run.Parsed.GetValue(Timeout) is { } text)
+            request = request with
+            {
+                Timeout = GoDuration.Parse(text)
+                    ?? throw new ConfigurationException($"--timeout must be a duration such as 90s, not '{text}'"),
+            };
+        return new ObjectRestoreWorkflow(run).RunAsync(request);
     }
 }

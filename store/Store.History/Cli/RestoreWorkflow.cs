@@ -1,10 +1,20 @@
 using System.CommandLine;
 using Grpc.Core;
 using Store.Agent;
+using Store.History.Kubernetes;
 using Store.History.KubernetesRestore;
 using Store.Protocol.History;
+using Store.State;
 
 namespace Store.History.Cli;
+
+/// <summary>The requests of a restore. The check lets the member reject it before the user is prompted.</summary>
+enum RestoreStep
+{
+    Plan,
+    Check,
+    Apply,
+}
 
 /// <summary>
 /// Runs the steps that <c>store restore</c> and <c>store revert</c> share: printing the plan, prompting for
@@ -13,35 +23,36 @@ namespace Store.History.Cli;
 /// <param name="restoresAll">
 /// Whether the restore runs without --only-deleted. In that case, the output suggests options that restore fewer keys.
 /// </param>
-/// <param name="send">
-/// A function that sends the request. When called with <c>null</c>, it requests the plan. When called with a revision,
-/// it applies the plan that was computed at that revision.
-/// </param>
+/// <param name="send">A function that sends the request for a step, given the revision of the plan or 0.</param>
 sealed class RestoreWorkflow(
     HistoryInvocation run,
     bool restoresAll,
-    Func<long?, IAsyncEnumerable<RestoreResponse>> send
+    Func<RestoreStep, long, IAsyncEnumerable<RestoreResponse>> send
 )
 {
     public static readonly Option<bool> DryRun =
             new("--dry-run") { Description = "Print the full plan and exit without writing." },
         Yes = new("--yes") { Description = "Do not prompt for confirmation." },
-        Raw = new("--raw") { Description = "Write Kubernetes keys (/registry/) directly, bypassing the API server." };
+        Raw = new("--raw") { Description = "Write the keys of Kubernetes objects directly, bypassing the API server." };
 
     readonly bool isJson = run.IsJson,
         isDryRun = run.Has(DryRun),
         isConfirmed = run.Has(Yes);
 
-    public async Task<int> RunAsync()
+    /// <param name="onObject">Takes over if the plan contains a Kubernetes object and --raw is not set.</param>
+    public async Task<int> RunAsync(Func<KubernetesKey?, Task<int>> onObject)
     {
         while (true)
         {
-            var plan = await ReadPlanAsync();
+            var (plan, found) = await ReadPlanAsync();
+            if (plan is null || (plan is { IsEmpty: true, Totals.Ephemeral: > 0 } && !run.Has(Raw)))
+                return await onObject(found);
+            if (!isDryRun && !plan.IsEmpty)
+                await send(RestoreStep.Check, 0).CountAsync();
             if (!isJson)
                 await PrintAsync(plan);
             if (isDryRun || plan.IsEmpty)
                 return 0;
-            await plan.Encrypted.RequireCurrentKeyAsync(run.Connection);
             if (!isConfirmed && !Confirm())
                 return 1;
             try
@@ -59,21 +70,29 @@ sealed class RestoreWorkflow(
         }
     }
 
-    async Task<Plan> ReadPlanAsync()
+    /// <summary>Returns the plan, or else the first Kubernetes object that requires the API server.</summary>
+    async Task<(Plan? Plan, KubernetesKey? Object)> ReadPlanAsync()
     {
-        var (printer, encrypted) = (new PlanPrinter(run.Out, printsAll: isDryRun), new EncryptedValues());
+        var (printer, encrypted) = (new PlanPrinter(run.Out, printsAll: isDryRun), new EncryptedValues(run.Connection));
         RestoreResponse? first = null,
             last = null;
-        await foreach (var response in send(null))
+        await foreach (var response in send(RestoreStep.Plan, 0))
         {
             (first, last) = (first ?? response, response);
-            encrypted.Add(response.Changes);
+            if (
+                !run.Has(Raw)
+                && response.Changes.Select(change => change.ObjectKey()).OfType<KubernetesKey>().FirstOrDefault()
+                    is { } found
+            )
+                return (null, found);
+            if (!isDryRun)
+                await encrypted.RequireCurrentKeyAsync(response.Changes);
             if (isDryRun && isJson)
                 run.WriteJson(response);
             else
                 printer.Add(response.Changes);
         }
-        return new(first!.Header.Revision, first.To, last!.Totals, last.Kept, printer, encrypted);
+        return (new(first!.Header.Revision, first.To, last!.Totals, last.Kept, printer), null);
     }
 
     async Task PrintAsync(Plan plan)
@@ -108,10 +127,10 @@ sealed class RestoreWorkflow(
     {
         if (isJson)
         {
-            await run.WriteJsonAsync(send(plan.Revision));
+            await run.WriteJsonAsync(send(RestoreStep.Apply, plan.Revision));
             return;
         }
-        await foreach (var result in send(plan.Revision))
+        await foreach (var result in send(RestoreStep.Apply, plan.Revision))
         {
             // The totals can differ from the plan, because the restore keeps keys that were created while the
             // confirmation prompt was open.
@@ -159,8 +178,7 @@ sealed class RestoreWorkflow(
         ResolvedRevision To,
         RestoreTotals Totals,
         IReadOnlyList<Change> Kept,
-        PlanPrinter Printer,
-        EncryptedValues Encrypted
+        PlanPrinter Printer
     )
     {
         public bool Overwrites => Totals is not { Changed: 0, Deleted: 0 };

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using Store.History.KubernetesRestore;
 using Store.Protocol;
 using Store.Protocol.History;
+using Store.State;
 
 namespace Store.History.Cli;
 
@@ -39,10 +41,20 @@ static class RevertCommand
                     + " reverted"
             );
         var request = new RevertRequest { Revision = revision, Raw = run.Has(RestoreWorkflow.Raw) };
-        return new RestoreWorkflow(run, restoresAll: false, planned =>
+        return new RestoreWorkflow(run, restoresAll: false, (step, planned) =>
         {
-            (request.PlannedRevision, request.DryRun) = (planned ?? 0, planned is null);
+            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.PlannedRevision = planned;
             return run.Connection.RevertAsync(request);
-        }).RunAsync();
+        }).RunAsync(found => throw BypassesApiServer(revision, found));
+    }
+
+    static ConfigurationException BypassesApiServer(long revision, KubernetesKey? found)
+    {
+        var key = found is null ? "KEY" : ShellQuoting.Quote(ObjectHistory.BytesOf(found));
+        return new(
+            $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; run 'store"
+                + $" restore {key} --to {revision - 1}' instead"
+        );
     }
 }

@@ -3,6 +3,7 @@ using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
+using Store.State;
 
 namespace Store.History.Cli;
 
@@ -79,7 +80,11 @@ static class ShowCommand
     static string? YamlOf(KeyValue keyValue, bool isSingleKey)
     {
         var resource = KubernetesObject.Read(keyValue.Value, KubernetesObject.MaxNodes, out var isTooLarge);
-        if (resource is null && !isTooLarge)
+        // An object that cannot be decoded, such as deeply nested JSON, must not reach kubectl unchecked either.
+        var isJsonObject =
+            keyValue.Value.Span is [(byte)'{', ..]
+            && KubernetesKey.Of(keyValue.Key.Span, keyValue.Value.Span) is not null;
+        if (resource is null && !isTooLarge && !isJsonObject)
             return null;
         if (resource is not null && YamlWriter.Write(resource) is { } yaml)
             return yaml;

@@ -2,6 +2,8 @@ using System.CommandLine;
 using Grpc.Core;
 using Store.Agent;
 using Store.Agent.Members;
+using Store.Protocol;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 
 namespace Store.History.Connections;
@@ -10,6 +12,9 @@ namespace Store.History.Connections;
 public sealed class HistoryConnection(MemberClient member) : IDisposable
 {
     public MemberClient Member => member;
+
+    /// <summary>The tenant whose keys root selects, or <c>null</c> for the user's own keyspace.</summary>
+    public string? Tenant { get; set; }
 
     /// <summary>Connects to the first endpoint that responds.</summary>
     /// <exception cref="BackupException">No endpoint responds. The exception describes the last failure.</exception>
@@ -60,7 +65,26 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
         }
     }
 
+    public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation) =>
+        member.InvokeAsync(
+            (channel, headers) =>
+                new KV.KVClient(channel)
+                    .RangeAsync(request, WithTenant(headers), cancellationToken: cancellation)
+                    .ResponseAsync,
+            cancellation
+        );
+
+    /// <summary>Sends a transaction. It cannot be canceled, so that the caller learns its outcome.</summary>
+    public Task<TxnResponse> TxnAsync(TxnRequest request) =>
+        member.InvokeAsync(
+            (channel, headers) => new KV.KVClient(channel).TxnAsync(request, WithTenant(headers)).ResponseAsync,
+            CancellationToken.None
+        );
+
     public void Dispose() => member.Dispose();
+
+    Metadata WithTenant(Metadata headers) =>
+        Tenant is null ? headers : [.. headers, new(TenantHeader.Name, Uri.EscapeDataString(Tenant))];
 
     /// <summary>
     /// Starts a stream. The first response is awaited inside the member client, so that the call is retried if the
@@ -73,7 +97,7 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
         var (call, hasAny) = await member.InvokeAsync(
             async (channel, headers) =>
             {
-                var started = start(new(channel), headers);
+                var started = start(new(channel), WithTenant(headers));
                 try
                 {
                     return (started, await started.ResponseStream.MoveNext(CancellationToken.None));

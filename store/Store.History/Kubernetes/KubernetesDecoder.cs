@@ -8,6 +8,16 @@ using Store.State;
 
 namespace Store.History.Kubernetes;
 
+/// <summary>Whether an object contains protobuf fields that are not in the schema.</summary>
+enum UnknownFields
+{
+    None,
+
+    /// <summary>All of them are empty. Go also encodes the fields that are not set.</summary>
+    Empty,
+    Set,
+}
+
 /// <summary>
 /// Decodes one Kubernetes object into a JSON tree, counting each node before it is allocated. Throws
 /// <see cref="InvalidDataException"/> or <see cref="JsonException"/> if the input is malformed or exceeds the node
@@ -20,6 +30,12 @@ sealed class KubernetesDecoder(int maxNodes)
     int nodes;
 
     public bool IsExhausted => nodes > maxNodes;
+
+    /// <summary>Whether the unknown fields of each message are kept in encoded form instead of for display.</summary>
+    public bool IsLossless { get; init; }
+
+    /// <summary>The unknown fields that a lossless decoder has found.</summary>
+    public UnknownFields Unknown { get; private set; }
 
     /// <summary>
     /// Decodes a runtime.Unknown message. Field 1 contains the type, which consists of the API version (field 1) and
@@ -63,8 +79,14 @@ sealed class KubernetesDecoder(int maxNodes)
         var fields = KubernetesSchema.FieldsOf(message);
         while (!bytes.IsEmpty)
         {
+            var rest = bytes;
             var value = Next(ref bytes);
             var field = fields.FirstOrDefault(field => field.Number == value.Field);
+            if (field is null && IsLossless)
+            {
+                Keep(target, message, rest[..^bytes.Length], value.IsEmpty);
+                continue;
+            }
             // Go's protobuf encoding includes empty fields that its JSON encoding omits.
             if (value.IsEmpty && field is null or { Shape: FieldShape.One, EmitWhenEmpty: false })
                 continue;
@@ -82,6 +104,14 @@ sealed class KubernetesDecoder(int maxNodes)
             else if (Convert(field.Type, value) is { } node)
                 target[field.Name] = node;
         }
+    }
+
+    void Keep(JsonObject target, string message, ReadOnlyMemory<byte> encoded, bool isEmpty)
+    {
+        CountNode();
+        Unknown = isEmpty && Unknown != UnknownFields.Set ? UnknownFields.Empty : UnknownFields.Set;
+        JsonNode text = System.Convert.ToBase64String(encoded.Span);
+        Child<JsonArray>(target, KubernetesObject.UnknownField + message, () => []).Add(text);
     }
 
     T Child<T>(JsonObject parent, string name, Func<T> create)

@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
@@ -46,6 +47,20 @@ static class KubernetesObject
     public static JsonObject? Read(ByteString value, int maxNodes, out bool isTooLarge)
     {
         var decoder = new KubernetesDecoder(maxNodes);
+        var read = Read(value, decoder);
+        isTooLarge = decoder.IsExhausted;
+        return read;
+    }
+
+    /// <summary>Decodes a value, and keeps the encoded unknown fields for <see cref="KubernetesEncoder"/>.</summary>
+    public static (JsonObject? Resource, UnknownFields Unknown) ReadLossless(ByteString value)
+    {
+        var decoder = new KubernetesDecoder(MaxNodes) { IsLossless = true };
+        return (Read(value, decoder), decoder.Unknown);
+    }
+
+    static JsonObject? Read(ByteString value, KubernetesDecoder decoder)
+    {
         JsonObject? read = null;
         try
         {
@@ -58,7 +73,6 @@ static class KubernetesObject
         {
             // Malformed values are expected, because clients can write arbitrary bytes.
         }
-        isTooLarge = decoder.IsExhausted;
         return IsText(read.Field("apiVersion")) && IsText(read.Field("kind")) ? read : null;
     }
 
@@ -70,12 +84,35 @@ static class KubernetesObject
 
     public static string Kind(this JsonObject resource) => resource["kind"]!.ToString();
 
+    /// <summary>Returns the node at a path of field names, or <c>null</c> if a field is missing.</summary>
+    public static JsonNode? At(this JsonNode? node, params ReadOnlySpan<string> path)
+    {
+        foreach (var name in path)
+            node = node.Field(name);
+        return node;
+    }
+
+    /// <summary>Returns the scalar at a path as text, or <c>null</c> if there is none.</summary>
+    public static string? Text(this JsonNode? node, params ReadOnlySpan<string> path) =>
+        (node.At(path) as JsonValue)?.ToString();
+
+    /// <summary>Returns the items of the list at a path, or nothing if there is no list.</summary>
+    public static IEnumerable<JsonNode> Items(this JsonNode? node, params ReadOnlySpan<string> path) =>
+        (node.At(path) as JsonArray ?? []).OfType<JsonNode>();
+
+    public static bool IsTerminating(this JsonNode? resource) =>
+        resource.At("metadata", "deletionTimestamp") is not null;
+
     /// <summary>
-    /// Returns whether the kind is from a newer Kubernetes version, in which case only its metadata was decoded.
+    /// Encodes JSON without optional escapes, which could inflate a large object beyond the size limit.
     /// </summary>
-    public static bool IsOfUnknownKind(JsonObject read) =>
-        KubernetesSchema.MessageOf(read["apiVersion"]!.ToString(), read.Kind()) is null
-        && read.Any(field => field.Key.StartsWith(UnknownField, StringComparison.Ordinal));
+    public static byte[] ToUtf8(JsonNode node)
+    {
+        using var buffer = new MemoryStream();
+        using (var writer = new Utf8JsonWriter(buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+            node.WriteTo(writer);
+        return buffer.ToArray();
+    }
 
     static bool IsText(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String;
 }

@@ -16,6 +16,12 @@ static class YamlWriter
     /// </summary>
     public const int MaxLength = 16 << 20;
 
+    /// <summary>
+    /// The name under which a top-level items field is written. kubectl would treat the object as a list and apply the
+    /// items instead, which lets the author of a custom resource act with the permissions of the user who applies it.
+    /// </summary>
+    const string RenamedItems = "items (renamed, because kubectl would apply them as objects)";
+
     static readonly SearchValues<char> PlainCharacters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./:-"
     );
@@ -62,7 +68,7 @@ static class YamlWriter
                 emitter.Emit(ObjectStart);
                 foreach (var (name, value) in fields)
                 {
-                    emitter.Emit(Text(name));
+                    emitter.Emit(Text(name == "items" && node.Parent is null ? RenamedItems : name));
                     Emit(emitter, value);
                 }
                 emitter.Emit(ObjectEnd);

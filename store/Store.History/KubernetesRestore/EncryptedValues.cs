@@ -1,48 +1,116 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.History.Connections;
 using Store.History.Kubernetes;
+using Store.History.KubernetesApi;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.State;
 
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// Checks the encrypted values of a restore plan. The header of each value identifies the API server's encryption key,
-/// as in k8s:enc:aescbc:v1:key1:. After a key rotation, the API server may be unable to decrypt an old value. A single
-/// Secret that cannot be decrypted causes every request that lists Secrets to fail.
+/// Handles values that the API server encrypted. The header of each value identifies the encryption key, as in
+/// k8s:enc:aescbc:v1:key1:. After a key rotation, the API server may be unable to decrypt an old value. A single Secret
+/// that cannot be decrypted causes every request that lists Secrets to fail.
 /// </summary>
-sealed class EncryptedValues
+sealed class EncryptedValues(HistoryConnection connection, CancellationToken cancellation = default)
 {
     const int HeaderParts = 5;
 
-    readonly HashSet<(string Prefix, string Header)> headers = [];
+    readonly Dictionary<string, string?> currentHeaders = new(StringComparer.Ordinal);
 
-    public void Add(IEnumerable<Change> changes)
+    /// <summary>Checks that the values of a raw restore use the API server's current key.</summary>
+    /// <exception cref="ConfigurationException">The API server now encrypts with a different key.</exception>
+    public async Task RequireCurrentKeyAsync(IEnumerable<Change> changes)
     {
         foreach (var change in changes)
-            if (change.After is { } after && HeaderOf(after.Value) is { } header)
-                headers.Add((ResourcePrefix(change.Key), header));
+            if (
+                change is { After: { } after }
+                && change.ObjectKey() is { } key
+                && await KeyMismatchAsync(key, after.Value) is { } problem
+            )
+                throw new ConfigurationException($"cannot restore {ChangeKey(key)}: {problem}. Nothing was written");
+
+        static string ChangeKey(KubernetesKey key) => ControlCharacters.Escape(key.ToString());
     }
 
-    /// <summary>Checks that the planned values use the API server's current key.</summary>
-    /// <exception cref="ConfigurationException">The API server now encrypts with a different key.</exception>
-    public async Task RequireCurrentKeyAsync(HistoryConnection connection)
+    /// <summary>Returns why the API server may be unable to decrypt a value, or <c>null</c>.</summary>
+    public async Task<string?> KeyMismatchAsync(KubernetesKey key, ByteString value)
     {
-        foreach (var (prefix, header) in headers)
-            if (await CurrentHeaderAsync(connection, prefix) is { } current && current != header)
-                throw new ConfigurationException(
-                    $"the values to restore under {ControlCharacters.Escape(prefix)} are encrypted with {header}, but"
-                        + $" the current values use {current}; the API server might be unable to decrypt the restored"
-                        + $" values or to list that resource type. Nothing was written"
-                );
+        if (HeaderOf(value) is not { } header)
+            return null;
+        var directory = $"{key.Prefix}{key.Resource.Directory}/";
+        if (!currentHeaders.TryGetValue(directory, out var current))
+            current = currentHeaders[directory] = await CurrentHeaderAsync(directory);
+        return current is null || current == header
+            ? null
+            : $"it is encrypted with {header}, but the current values use {current}, so the API server might be unable"
+                + " to decrypt it or to list that resource type";
     }
+
+    public static async Task<ApiType?> TypeOfAsync(
+        ApiDiscovery discovery,
+        KubernetesKey key,
+        CancellationToken token
+    ) =>
+        key.Resource.Group is { } group
+            ? await discovery.FindAsync(group, apiVersion: null, type => type.Plural == key.Resource.Plural, token)
+            : null;
 
     /// <summary>
-    /// Returns the resource prefix of a key, such as /registry/secrets/ for /registry/secrets/default/name.
+    /// Has the API server decrypt a value. The ciphertext is bound to its key, so it is stored under that key for one
+    /// request and then removed. The caller can then write the object through authorization and admission as usual.
     /// </summary>
-    static string ResourcePrefix(ByteString key) => string.Join('/', key.ToStringUtf8().Split('/').Take(3)) + "/";
+    /// <exception cref="ConfigurationException">The API server did not return the object.</exception>
+    public async Task<JsonObject> DecryptAsync(ApiServer server, ApiType type, KubernetesKey key, ByteString value)
+    {
+        var stored = ObjectHistory.BytesOf(key);
+        var current = (await connection.RangeAsync(new() { Key = stored }, cancellation)).Kvs.FirstOrDefault();
+        var revision = await SwapAsync(stored, current?.ModRevision ?? 0, value)
+            ?? throw new ConfigurationException("another client is changing it");
+        ApiResponse list;
+        try
+        {
+            // Reading that exact revision succeeds even if the garbage collector has already deleted the object.
+            var name = string.Concat(key.Name.Select(each => each is '\\' or ',' or '=' ? $"\\{each}" : $"{each}"));
+            list = await server.GetAsync(
+                $"{type.CollectionPath(key.Namespace)}?fieldSelector=metadata.name%3D{Uri.EscapeDataString(name)}"
+                    + $"&resourceVersion={revision}&resourceVersionMatch=Exact",
+                cancellation
+            );
+        }
+        finally
+        {
+            if (await SwapAsync(stored, revision, current?.Value) is null && current is not null)
+                await SwapAsync(stored, expected: 0, current.Value);
+        }
+        if (list.Body.Items("items").FirstOrDefault()?.DeepClone() is not JsonObject resource)
+            throw new ConfigurationException($"the API server did not decrypt it: {list.Message}");
+        (resource["apiVersion"], resource["kind"]) = (type.ApiVersion, type.Kind);
+        return resource;
+    }
+
+    /// <summary>Writes or deletes a key if it has the expected revision, and returns the new revision.</summary>
+    async Task<long?> SwapAsync(ByteString key, long expected, ByteString? value)
+    {
+        var compare = new Compare
+        {
+            Key = key,
+            Target = Compare.Types.CompareTarget.Mod,
+            ModRevision = expected,
+        };
+        var write = value is null
+            ? new RequestOp { RequestDeleteRange = new() { Key = key } }
+            : new RequestOp
+            {
+                RequestPut = new() { Key = key, Value = value },
+            };
+        var response = await connection.TxnAsync(new() { Compare = { compare }, Success = { write } });
+        return response.Succeeded ? response.Header.Revision : null;
+    }
 
     static string? HeaderOf(ByteString value)
     {
@@ -58,7 +126,7 @@ sealed class EncryptedValues
     /// Returns the header of the most recently written value, because older values can predate a key rotation. Returns
     /// <c>null</c> if the prefix has no values.
     /// </summary>
-    static async Task<string?> CurrentHeaderAsync(HistoryConnection connection, string prefix)
+    async Task<string?> CurrentHeaderAsync(string prefix)
     {
         var request = new RangeRequest
         {
@@ -68,10 +136,7 @@ sealed class EncryptedValues
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             Limit = 1,
         };
-        var response = await connection.Member.InvokeAsync(
-            (channel, headers) => new KV.KVClient(channel).RangeAsync(request, headers).ResponseAsync,
-            CancellationToken.None
-        );
+        var response = await connection.RangeAsync(request, cancellation);
         return response.Kvs is [var newest] ? HeaderOf(newest.Value) ?? "no encryption" : null;
     }
 }

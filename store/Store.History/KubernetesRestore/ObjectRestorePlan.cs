@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.History.KubernetesApi;
 using Store.Protocol.History;
 using Store.State;
 
@@ -30,6 +31,9 @@ public sealed record ObjectRestoreRequest
 
     /// <summary>The user to impersonate when writing namespaced objects, or <c>null</c>.</summary>
     public string? User { get; init; }
+
+    /// <summary>How long to wait for terminating objects of one type to disappear.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(5);
 }
 
 /// <summary>What a restore does with one object.</summary>
@@ -68,6 +72,15 @@ public sealed record PlannedObject(KubernetesKey Key, ObjectAction Action, IRead
     public ByteString? Current { get; init; }
 
     public bool IsWrite => Action < ObjectAction.Exists;
+
+    /// <summary>The type as which the object is sent. It is <c>null</c> if the value is encrypted.</summary>
+    internal ApiType? Type { get; init; }
+
+    /// <summary>The PVC to which this PersistentVolume is rebound.</summary>
+    internal KubernetesKey? Claim { get; init; }
+
+    /// <summary>Whether this PVC is created without the name of its old volume.</summary>
+    internal bool DropsVolume { get; init; }
 }
 
 /// <summary>The objects of a restore, in the order in which they are written.</summary>

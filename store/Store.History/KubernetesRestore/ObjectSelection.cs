@@ -1,109 +1,119 @@
-using System.Text.Json.Nodes;
+using Google.Protobuf;
 using Store.History.Connections;
 using Store.History.Kubernetes;
+using Store.Protocol;
 using Store.Protocol.History;
+using Store.State;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>The options of `store restore` that select Kubernetes objects.</summary>
-sealed record ObjectFilter(KeySelection Keys, string? Namespace, bool OnlyDeleted, bool Children)
+/// <summary>The objects that match a request and have changed since its point in time.</summary>
+/// <param name="OtherKeys">The number of changed keys in the range that do not belong to the API server.</param>
+sealed record SelectedObjects(ResolvedRevision To, List<ObjectVersions> Objects, int RuntimeObjects, int OtherKeys);
+
+/// <summary>Finds the objects that a request selects. Only the key decides, not what its value claims.</summary>
+sealed class ObjectSelection(HistoryConnection connection, ObjectRestoreRequest request, string prefix)
 {
-    /// <summary>
-    /// Returns whether an object matches the namespace filter. A Namespace object matches its own name.
-    /// </summary>
-    public bool Includes(JsonObject resource) =>
-        Namespace is null
-        || Namespace == resource["metadata"].Field(resource.Kind() == "Namespace" ? "name" : "namespace")?.ToString();
+    readonly HashSet<string> keys = new(request.Keys, StringComparer.Ordinal);
+    readonly Dictionary<KubernetesKey, ObjectVersions> objects = [];
+    int runtimeObjects;
+    int otherKeys;
 
-    /// <summary>
-    /// Returns whether a key such as /registry/secrets/NAMESPACE/name matches the namespace filter. This overload is
-    /// for values that cannot be decoded.
-    /// </summary>
-    public bool Includes(string key) => Namespace is null || (key.Split('/') is [.., var name, _] && name == Namespace);
-}
+    /// <summary>Returns the longest text with which all selected keys start.</summary>
+    public static string CommonStart(ObjectRestoreRequest request) =>
+        request.Keys.Count == 0
+            ? request.KeyPrefix
+            : request.Keys.Aggregate((start, key) => start[..start.AsSpan().CommonPrefixLength(key)]);
 
-/// <summary>Decides which objects to restore, and counts the omitted objects by reason.</summary>
-sealed class ObjectSelection(ObjectFilter filter)
-{
-    public List<RestoredObject> Objects { get; } = [];
+    KubernetesKey? NamespaceKey =>
+        request.Namespace is { } name ? new(prefix, KubernetesResource.BuiltIn["namespaces"], null, name) : null;
 
-    /// <summary>
-    /// The objects of unknown kinds. They are omitted because only their metadata could be decoded, so their manifests
-    /// would be incomplete.
-    /// </summary>
-    public List<RestoredObject> UnknownKindObjects { get; } = [];
-
-    /// <summary>The number of objects that are omitted because their controllers recreate them.</summary>
-    public int Children { get; private set; }
-
-    /// <summary>The number of finished Jobs, which are omitted because they would run again.</summary>
-    public int FinishedJobs { get; private set; }
-
-    /// <summary>Adds an object to the selection, or counts it as omitted.</summary>
-    /// <param name="resource">The version to restore.</param>
-    public void Add(Change change, JsonObject resource)
+    /// <exception cref="ConfigurationException">The request has no point in time, and none can be derived.</exception>
+    public async Task<SelectedObjects> ReadAsync(ObjectHistory history, CancellationToken cancellation)
     {
-        var current = change.Before is null ? null : KubernetesObject.Read(change.Before.Value);
-        var state =
-            change.Kind == ChangeKind.Created ? ObjectState.Deleted
-            : current is not null && IsTerminating(current) ? ObjectState.Terminating
-            : ObjectState.Changed;
-        if (state == ObjectState.Changed && (filter.OnlyDeleted || (current is not null && IsSame(current, resource))))
-            return;
-        if (!filter.Children && !filter.Keys.IsSingleKey && IsChild(resource))
-            Children++;
-        else if (IsFinishedJob(resource))
-            FinishedJobs++;
-        else if (
-            !IsEphemeral(resource) && !(state == ObjectState.Deleted && VolumeBindings.HasDeleteReclaimPolicy(resource))
-        )
-            (KubernetesObject.IsOfUnknownKind(resource) ? UnknownKindObjects : Objects).Add(
-                new(change.Key.ToStringUtf8(), resource, state)
-                {
-                    IsStoredAsJson = change.After.Value.Span is [(byte)'{', ..],
-                }
+        var start = CommonStart(request);
+        var range = new KeySelection(start.Length > prefix.Length ? start : prefix, HasPrefixFlag: keys.Count != 1);
+        var difference = new DifferenceRequest
+        {
+            Key = range.Key,
+            RangeEnd = range.RangeEnd,
+            From = request.To ?? await BeforeDeletionAsync(history),
+        };
+        ResolvedRevision? to = null;
+        await foreach (var response in connection.DifferenceAsync(difference).WithCancellation(cancellation))
+        {
+            to ??= response.From;
+            foreach (var change in response.Changes.Where(change => change.Before is not null))
+                Add(change.Key, change.Before.Value, change.After?.Value);
+        }
+        // The objects that are still unchanged in a terminating namespace are about to be deleted too.
+        if (NamespaceKey is { } key && ObjectHistory.IsTerminating((await history.CurrentAsync(key))?.Value))
+        {
+            (runtimeObjects, otherKeys) = (0, 0);
+            var content = new ContentRequest
+            {
+                Key = range.Key,
+                RangeEnd = range.RangeEnd,
+                At = new() { Revision = to!.Revision },
+            };
+            await foreach (var response in connection.ContentAsync(content).WithCancellation(cancellation))
+            foreach (var stored in response.Kvs)
+                Add(stored.Key, stored.Value, stored.Value);
+        }
+        return new(to!, [.. objects.Values], runtimeObjects, otherKeys);
+    }
+
+    async Task<PointInTime> BeforeDeletionAsync(ObjectHistory history)
+    {
+        var key = (request.Keys is [var only] ? KubernetesKey.Under(prefix, only) : NamespaceKey)
+            ?? throw new ConfigurationException("--to is required unless you select a namespace or a single key");
+        var name = ObjectText.Title(key);
+        var deletion = await history.DeletionAsync(key)
+            ?? throw new ConfigurationException(
+                $"the history contains no deletion of {name}; check the name, or specify a point in time with --to"
             );
+        // The namespace was emptied before its key was removed, and the start of that is visible only in the value.
+        return key == NamespaceKey && KubernetesObject.IsEncrypted(deletion.Before.Value)
+            ? throw new ConfigurationException(
+                $"{name} is encrypted, so the start of its deletion is unknown; use --to"
+            )
+            : new() { Revision = deletion.Position.Revision - 1 };
     }
 
-    public static bool IsTerminating(JsonObject resource) =>
-        resource["metadata"].Field("deletionTimestamp") is not null;
-
-    /// <summary>Compares two objects, ignoring the fields that kubectl apply would not change.</summary>
-    static bool IsSame(JsonObject one, JsonObject other)
+    void Add(ByteString storedKey, ByteString restored, ByteString? current)
     {
-        (one, other) = ((JsonObject)one.DeepClone(), (JsonObject)other.DeepClone());
-        ServerManagedFields.Remove(one);
-        ServerManagedFields.Remove(other);
-        return JsonNode.DeepEquals(one, other);
+        var text = storedKey.ToStringUtf8();
+        if (keys.Count > 0 && !keys.Contains(text))
+            return;
+        // An unknown directory can be the prefix of another API server.
+        if (
+            KubernetesKey.Under(prefix, text) is not { } key
+            || (key.Resource.Group is null && KubernetesKey.Of(storedKey.Span, restored.Span) != key)
+        )
+            otherKeys++;
+        else if (!Matches(key, restored))
+            return;
+        else if (OmittedObjects.IsRuntimeState(key, restored))
+            runtimeObjects++;
+        else
+            objects.TryAdd(key, new(key, restored, current));
     }
 
-    /// <summary>
-    /// Returns whether a controller recreates the object. A PVC qualifies only if it belongs to a generic ephemeral
-    /// volume, because no controller can recreate the data of a PVC.
-    /// </summary>
-    static bool IsChild(JsonObject resource) =>
-        resource["metadata"].Field("ownerReferences") is JsonArray owners
-        && owners.Any(owner =>
-            owner.Field("controller")?.ToString() == "true"
-            && (resource.Kind() != "PersistentVolumeClaim" || owner.Field("kind")?.ToString() == "Pod")
-        );
+    bool Matches(KubernetesKey key, ByteString value) =>
+        (request.Namespace is null || key.Namespace == request.Namespace || key == NamespaceKey)
+        && (request.Resources.Count == 0 || request.Resources.Any(pattern => Matches(key, value, pattern)));
 
-    /// <summary>
-    /// Returns whether the object only records a past allocation, such as the node of a volume or the IP address of a
-    /// Service.
-    /// </summary>
-    static bool IsEphemeral(JsonObject resource) =>
-        resource.Kind() == "VolumeAttachment"
-        || (
-            resource.Kind() == "IPAddress"
-            && resource["apiVersion"]!.ToString().StartsWith("networking.k8s.io/", StringComparison.Ordinal)
-        );
+    static bool Matches(KubernetesKey key, ByteString value, string pattern)
+    {
+        var parts = pattern.Split('/', 2);
+        return (parts.Length == 1 || parts[1] == key.Name)
+            && (
+                IsType(key.Resource.Plural)
+                || IsType(key.Resource.ToString())
+                || IsType(key.Resource.Plural[..^1])
+                || IsType(KubernetesObject.Read(value)?.Kind())
+            );
 
-    static bool IsFinishedJob(JsonObject resource) =>
-        resource.Kind() == "Job"
-        && resource["status"].Field("conditions") is JsonArray conditions
-        && conditions.Any(condition =>
-            condition.Field("type")?.ToString() is "Complete" or "Failed"
-            && condition.Field("status")?.ToString() == "True"
-        );
+        bool IsType(string? name) => parts[0].Equals(name, StringComparison.OrdinalIgnoreCase);
+    }
 }

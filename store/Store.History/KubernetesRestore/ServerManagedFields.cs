@@ -1,17 +1,20 @@
 using System.Text.Json.Nodes;
 using Store.History.Kubernetes;
+using Store.State;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>Removes the fields that would cause Kubernetes to reject a restored object or delete it again.</summary>
+/// <summary>
+/// Handles the fields that belong to one incarnation of an object. With their old values, Kubernetes would reject a
+/// restored object or delete it again.
+/// </summary>
 static class ServerManagedFields
 {
     /// <summary>
-    /// The metadata fields that the API server assigns. Owner references are included because they identify owners by
-    /// UID, and the garbage collector deletes an object whose owner no longer exists.
+    /// Owner references and managed fields are restored in a second step, by <see cref="Ownership"/>.
     /// </summary>
-    static readonly string[] MetadataFields =
-    [
+    static readonly string[][] Metadata = Under(
+        ["metadata"],
         "uid",
         "resourceVersion",
         "creationTimestamp",
@@ -20,23 +23,12 @@ static class ServerManagedFields
         "generation",
         "managedFields",
         "ownerReferences",
-        "selfLink",
-    ];
+        "selfLink"
+    );
 
-    /// <summary>
-    /// The annotations that mark a PVC as already bound, which would put a restored PVC in the Lost phase.
-    /// </summary>
-    static readonly string[] BindingAnnotations =
-    [
-        "pv.kubernetes.io/bind-completed",
-        "pv.kubernetes.io/bound-by-controller",
-        "volume.kubernetes.io/selected-node",
-    ];
+    static readonly string[] Annotations = ["metadata", "annotations"];
 
-    /// <summary>
-    /// The labels that Kubernetes generates for a Job along with its UID-based selector. The API server rejects a new
-    /// Job that reuses the label values of another Job.
-    /// </summary>
+    /// <summary>The labels that Kubernetes generates for a Job along with its UID-based selector.</summary>
     static readonly string[] JobLabels =
     [
         "batch.kubernetes.io/controller-uid",
@@ -45,64 +37,110 @@ static class ServerManagedFields
         "job-name",
     ];
 
-    public static void Remove(JsonObject resource)
+    /// <summary>Returns a copy from which an object can be created.</summary>
+    public static JsonObject ForCreate(KubernetesKey key, JsonObject resource)
     {
-        resource.Remove("status");
-        if (resource["metadata"] is JsonObject metadata)
-        {
-            Remove(metadata, MetadataFields);
-            if (metadata["annotations"] is JsonObject annotations)
+        var body = Without(resource, OfIncarnation(key, resource));
+        // The API server ignores the status of a custom resource unless it is an ordinary field of that type.
+        if (!key.Resource.IsCustom)
+            body.Remove("status");
+        return body;
+    }
+
+    /// <summary>
+    /// Returns a copy that replaces a live object, and that keeps what controllers have assigned to it.
+    /// </summary>
+    public static JsonObject ForUpdate(KubernetesKey key, JsonObject resource, JsonNode live)
+    {
+        var body = Comparable(key, resource);
+        body["apiVersion"] = resource.Text("apiVersion");
+        foreach (var path in OfIncarnation(key, resource).Concat(AssignedLater(key)))
+            if (live.At(path) is { } value)
+                path[..^1].Aggregate(body, ChildOf)[path[^1]] = value.DeepClone();
+        if (key.Resource.IsCustom && live.Field("status") is { } status)
+            body["status"] = status.DeepClone();
+        return body;
+    }
+
+    /// <summary>Returns whether replacing one version with the other would change nothing.</summary>
+    public static bool AreEquivalent(KubernetesKey key, JsonObject one, JsonObject other) =>
+        JsonNode.DeepEquals(Comparable(key, one), Comparable(key, other));
+
+    public static bool IsTokenSecret(KubernetesKey key, JsonObject resource) =>
+        key.Resource.Directory == "secrets" && resource.Text("type") == "kubernetes.io/service-account-token";
+
+    static JsonObject Comparable(KubernetesKey key, JsonObject resource)
+    {
+        var copy = Without(
+            resource,
+            [.. OfIncarnation(key, resource), .. AssignedLater(key), ["status"], ["apiVersion"]]
+        );
+        if (key.Resource.Directory == ServiceAddresses.Directory)
+            ServiceAddresses.RemoveAllocated(copy, resource, _ => true);
+        return copy;
+    }
+
+    static string[][] OfIncarnation(KubernetesKey key, JsonObject resource) =>
+        [
+            .. Metadata,
+            .. key.Resource.Directory switch
             {
-                Remove(annotations, BindingAnnotations);
-                if (annotations.Count == 0)
-                    metadata.Remove("annotations");
-            }
-        }
-        RemoveOfKind(resource, resource.Kind());
+                "daemonsets" => Under(Annotations, "deprecated.daemonset.template.generation"),
+                "deployments" => Under(Annotations, "deployment.kubernetes.io/revision"),
+                "jobs" when resource.Text("spec", "manualSelector") != "true" =>
+                [
+                    ["spec", "selector"],
+                    .. Under(["spec", "template", "metadata", "labels"], JobLabels),
+                    .. Under(["metadata", "labels"], JobLabels),
+                ],
+                // A PVC that claims to be bound would enter the Lost phase.
+                "persistentvolumeclaims" => Under(
+                    Annotations,
+                    "pv.kubernetes.io/bind-completed",
+                    "pv.kubernetes.io/bound-by-controller",
+                    "volume.kubernetes.io/selected-node"
+                ),
+                // Kubernetes releases a volume that references the UID of a deleted PVC, and may then delete its data.
+                "persistentvolumes" => Under(["spec", "claimRef"], "uid", "resourceVersion"),
+                "pods" => Under(["spec"], "nodeName", "ephemeralContainers"),
+                // The old token names the UID of the old ServiceAccount. Kubernetes issues a new one.
+                _ when IsTokenSecret(key, resource) =>
+                [
+                    ["data"],
+                    .. Under(Annotations, "kubernetes.io/service-account.uid"),
+                ],
+                _ => [],
+            },
+        ];
+
+    /// <summary>Returns the fields that a new object starts with, but that an update must not reset.</summary>
+    static string[][] AssignedLater(KubernetesKey key) =>
+        key.Resource.Directory == VolumeBindings.Claims
+            ?
+            [
+                ["metadata", "finalizers"],
+                ["spec", "volumeName"],
+            ]
+            :
+            [
+                ["metadata", "finalizers"],
+            ];
+
+    static JsonObject Without(JsonObject resource, IEnumerable<string[]> paths)
+    {
+        var copy = (JsonObject)resource.DeepClone();
+        foreach (var path in paths)
+            (copy.At(path.AsSpan(..^1)) as JsonObject)?.Remove(path[^1]);
+        if (copy["metadata"] is JsonObject metadata)
+            foreach (var map in (string[])["annotations", "labels"])
+                if (metadata[map] is JsonObject { Count: 0 })
+                    metadata.Remove(map);
+        return copy;
     }
 
-    static void RemoveOfKind(JsonObject resource, string kind)
-    {
-        // Remove the UID from the claim reference, so that the volume waits for a PVC with the same name. Kubernetes
-        // releases a volume that references the UID of a deleted PVC, and may then delete its data.
-        if (kind == "PersistentVolume" && resource["spec"].Field("claimRef") is JsonObject claim)
-            Remove(claim, ["uid", "resourceVersion"]);
-        if (
-            kind == "Job"
-            && resource["spec"] is JsonObject spec
-            && spec["manualSelector"]?.ToString() != "true"
-            && spec.Remove("selector")
-            && spec["template"].Field("metadata").Field("labels") is JsonObject labels
-        )
-            Remove(labels, JobLabels);
-        // Kubernetes deletes a token Secret that references a deleted ServiceAccount. Removing the old UID and token
-        // causes Kubernetes to issue a new token for the current ServiceAccount.
-        if (kind == "Secret" && resource["type"]?.ToString() == "kubernetes.io/service-account-token")
-        {
-            (resource["metadata"].Field("annotations") as JsonObject)?.Remove("kubernetes.io/service-account.uid");
-            resource.Remove("data");
-        }
-    }
+    static JsonObject ChildOf(JsonObject parent, string name) =>
+        parent[name] as JsonObject ?? (JsonObject)(parent[name] = new JsonObject());
 
-    /// <summary>Removes unknown fields, which would cause kubectl to reject the whole object.</summary>
-    /// <returns>The number of fields removed.</returns>
-    public static int RemoveUnknown(JsonNode? node)
-    {
-        if (node is JsonArray list)
-            return list.Sum(RemoveUnknown);
-        if (node is not JsonObject fields)
-            return 0;
-        var unknown = fields
-            .Select(field => field.Key)
-            .Where(name => name.StartsWith(KubernetesObject.UnknownField, StringComparison.Ordinal))
-            .ToList();
-        Remove(fields, unknown);
-        return unknown.Count + fields.Sum(field => RemoveUnknown(field.Value));
-    }
-
-    static void Remove(JsonObject from, IEnumerable<string> names)
-    {
-        foreach (var name in names)
-            from.Remove(name);
-    }
+    static string[][] Under(string[] parent, params string[] names) =>
+        [.. names.Select(name => (string[])[.. parent, name])];
 }

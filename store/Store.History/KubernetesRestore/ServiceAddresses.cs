@@ -1,45 +1,66 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Store.History.Kubernetes;
+using Store.History.KubernetesApi;
 
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// Removes the addresses and ports that Kubernetes allocated to a Service, because they may have been reassigned.
-/// Values that a client set explicitly, such as the cluster DNS address, are kept.
+/// Handles the addresses and ports that Kubernetes allocated to a Service. A restored Service gets them back unless
+/// they have been reassigned. Values that a client set explicitly, such as the cluster DNS address, are never dropped.
 /// </summary>
 static class ServiceAddresses
 {
+    public const string Directory = "services/specs";
+
     const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
-    /// <summary>Removes the allocated values. The object must still have its managedFields.</summary>
-    /// <returns>A description of each removed value, such as "clusterIP 10.96.0.7".</returns>
-    public static IReadOnlyList<string> RemoveAllocated(JsonObject service)
+    /// <summary>Removes the allocated values that the API server has rejected, and describes them.</summary>
+    public static IReadOnlyList<string> RemoveRejected(RestoredObject restored, JsonObject body, ApiResponse response)
     {
-        if (service["spec"] is not JsonObject spec)
+        if (restored.Key.Resource.Directory != Directory || response.IsSuccess)
+            return [];
+        var rejected = response
+            .Body.Items("details", "causes")
+            .Select(cause => cause.Text("field"))
+            .OfType<string>()
+            .ToList();
+        // A conflict over the health check port is reported as an internal error without a field.
+        return RemoveAllocated(body, restored.Resource, field =>
+            rejected.Exists(path => path.StartsWith(field, StringComparison.Ordinal))
+            || (field == "spec.healthCheckNodePort" && response.Status == HttpStatusCode.InternalServerError)
+        );
+    }
+
+    /// <summary>Removes allocated values from a copy of a Service.</summary>
+    /// <param name="service">The Service with its managedFields.</param>
+    /// <param name="selects">Selects fields by their path, such as spec.ports[0].nodePort.</param>
+    /// <returns>A description of each removed value, such as "clusterIP 10.96.0.7".</returns>
+    public static IReadOnlyList<string> RemoveAllocated(JsonObject copy, JsonObject service, Predicate<string> selects)
+    {
+        if (copy["spec"] is not JsonObject spec)
             return [];
         var explicitFields = FieldsSetByClients(service);
         var removed = new List<string>();
-        var address = spec["clusterIP"]?.ToString();
-        var isExplicit =
-            address == "None" || explicitFields.Contains("clusterIP") || explicitFields.Contains("clusterIPs");
-        if (!isExplicit)
-            Remove(spec, "clusterIP", "", removed);
-        // Kubernetes derives clusterIPs from clusterIP.
-        if (!isExplicit || !explicitFields.Contains("clusterIPs"))
+        var isExplicit = spec.Text("clusterIP") == "None" || explicitFields.Overlaps(["clusterIP", "clusterIPs"]);
+        if (!isExplicit && selects("spec.clusterIP"))
+        {
+            Remove(spec, "clusterIP", removed);
             spec.Remove("clusterIPs");
-        if (!explicitFields.Contains("healthCheckNodePort"))
-            Remove(spec, "healthCheckNodePort", "", removed);
-        foreach (var port in (spec["ports"] as JsonArray ?? []).OfType<JsonObject>())
-            if (!explicitFields.Contains(NodePortOf(port)))
-                Remove(port, "nodePort", $" of port {port["port"]}", removed);
+        }
+        if (!explicitFields.Contains("healthCheckNodePort") && selects("spec.healthCheckNodePort"))
+            Remove(spec, "healthCheckNodePort", removed);
+        foreach (var (index, port) in spec.Items("ports").OfType<JsonObject>().Index())
+            if (!explicitFields.Contains(NodePortOf(port)) && selects($"spec.ports[{index}].nodePort"))
+                Remove(port, "nodePort", removed);
         return removed;
     }
 
-    static void Remove(JsonObject from, string field, string suffix, List<string> removed)
+    static void Remove(JsonObject from, string field, List<string> removed)
     {
         if (from.Remove(field, out var value) && value is not null)
-            removed.Add($"{field} {value}{suffix}");
+            removed.Add($"{field} {value}");
     }
 
     /// <summary>

@@ -1,132 +1,118 @@
-using System.Buffers;
 using System.Text.Json.Nodes;
-using Grpc.Core;
-using Store.Agent;
-using Store.History.Connections;
+using Google.Protobuf;
 using Store.History.Kubernetes;
+using Store.History.KubernetesApi;
+using Store.State;
 
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
 /// Rebinds restored PersistentVolumeClaims. A volume is bound to the UID of its PVC, and a restored PVC gets a new UID.
+/// Users can name any volume in a PVC, so only the volume's own claimRef proves that it belonged to the PVC.
 /// </summary>
-sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredObject> objects)
+static class VolumeBindings
 {
-    const string Prefix = "/registry/persistentvolumes/";
+    public const string Volumes = "persistentvolumes",
+        Claims = "persistentvolumeclaims";
 
-    static readonly SearchValues<char> NameCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789.-");
-
-    /// <summary>
-    /// The names of the PersistentVolumes that are also being restored. Each of these volumes binds to the restored PVC
-    /// named in its claimRef.
-    /// </summary>
-    readonly HashSet<string?> restoredVolumes =
-    [
-        .. objects
-            .Where(restored => restored.State == ObjectState.Deleted && restored.Resource.Kind() == "PersistentVolume")
-            .Select(restored => restored.Name),
-    ];
-
-    enum VolumeState
-    {
-        Unknown,
-        Missing,
-        Free,
-        Released,
-        BoundElsewhere,
-    }
+    static readonly ApiType VolumeType = new("v1", Volumes, "PersistentVolume", IsNamespaced: false),
+        ClaimType = new("v1", Claims, "PersistentVolumeClaim", IsNamespaced: true);
 
     /// <summary>
-    /// Prepares a restored PVC for binding. If its volume is unavailable, the volume name is removed, because the PVC
-    /// would otherwise stay pending forever.
+    /// Returns whether the object is a PVC with a volume. An interrupted restore may have created it.
     /// </summary>
-    /// <returns>The lines to report.</returns>
-    public async Task<IReadOnlyList<string>> PrepareAsync(RestoredObject restored)
+    public static bool NeedsVolume(PlannedObject planned) =>
+        planned is { Key.Resource.Directory: Claims, Action: not (ObjectAction.Skip or ObjectAction.Unrestorable) }
+        && ApiType.IsPathSegment(KubernetesObject.Read(planned.Restored!).Text("spec", "volumeName"));
+
+    public static bool WasBoundTo(JsonNode? volume, JsonNode claim) =>
+        volume.Text("spec", "claimRef", "uid") is { } uid && uid == claim.Text("metadata", "uid");
+
+    /// <summary>Returns the steps that replace those of a PVC and its volume in the plan.</summary>
+    /// <param name="stored">The volume's current value, or <c>null</c> if it does not exist.</param>
+    public static IEnumerable<PlannedObject> Plan(PlannedObject claim, KubernetesKey key, ByteString? stored)
     {
-        var resource = restored.Resource;
-        if (
-            restored.State != ObjectState.Deleted
-            || resource.Kind() != "PersistentVolumeClaim"
-            || resource["spec"] is not JsonObject spec
-            || spec["volumeName"]?.ToString() is not { } name
-            || restoredVolumes.Contains(name)
-        )
-            return [];
-        var metadata = resource["metadata"];
-        var state = await StateAsync(name, metadata);
-        if (state == VolumeState.Free)
-            return [];
-        var volume = $"Volume {name} of PVC {metadata.Field("namespace")}/{metadata.Field("name")}";
-        if (state is VolumeState.Released or VolumeState.Unknown)
+        var volume = stored is null ? null : KubernetesObject.Read(stored);
+        var (old, current) = (
+            KubernetesObject.Read(claim.Restored!)!,
+            claim.Current is { } now ? KubernetesObject.Read(now) : null
+        );
+        var isCreated = claim.Action == ObjectAction.Create;
+        if (stored is not null && volume is null)
+            return isCreated
+                ? [Note(claim, $"volume {key.Name} is encrypted; remove its claimRef.uid to rebind it")]
+                : [];
+        // The driver deletes a volume as soon as its PVC is gone, unless the policy is Retain.
+        var isRetained = volume.Text("spec", "persistentVolumeReclaimPolicy") == "Retain";
+        var isOwn = WasBoundTo(volume, old);
+        var isLost =
+            volume is null || volume.IsTerminating() || (isOwn && !isRetained && !WasBoundTo(volume, current ?? []));
+        var isWaiting = current.Text("spec", "volumeName") == key.Name && !WasBoundTo(volume, current!);
+        if (isOwn && !isLost && (isCreated || isWaiting))
+        {
+            string[] notes = isRetained ? [] : ["its reclaim policy is first set to Retain, which keeps the data"];
             return
             [
-                $"{volume} {(state == VolumeState.Released ? "is" : "may be")} still reserved for the deleted PVC. To"
-                    + $" let it bind to the restored PVC, run:",
-                $"kubectl patch pv {name} --type json -p '[{{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}}]'",
+                new(key, ObjectAction.Rebind, [$"to PVC {claim.Key.Namespace}/{claim.Key.Name}", .. notes])
+                {
+                    Current = stored,
+                    Claim = claim.Key,
+                },
             ];
-        spec.Remove("volumeName");
-        return
-        [
-            $"{volume} {(state == VolumeState.Missing ? "no longer exists" : "is bound to another PVC")}. The restored"
-                + $" PVC gets a new volume without the data.",
-        ];
+        }
+        if (!isCreated || (!isLost && IsAvailable(volume, claim.Key)))
+            return [];
+        // With the volume's name, the PVC would stay pending forever.
+        var state = isLost ? "was deleted" : "belongs to another PVC";
+        return [Note(claim, $"volume {key.Name} {state}; the PVC gets an EMPTY volume") with { DropsVolume = true }];
     }
 
-    /// <summary>
-    /// Returns whether the object is a dynamically provisioned PersistentVolume with the Delete reclaim policy. The
-    /// storage driver deletes the disk of such a volume before it deletes the PersistentVolume object. If the object
-    /// were restored, a PVC would bind to a volume without a disk, and no pod that uses the PVC could start.
-    /// </summary>
-    public static bool HasDeleteReclaimPolicy(JsonObject resource) =>
-        resource.Kind() == "PersistentVolume"
-        && resource["spec"].Field("persistentVolumeReclaimPolicy")?.ToString() == "Delete"
-        && resource["metadata"].Field("annotations").Field("pv.kubernetes.io/provisioned-by") is not null;
+    /// <summary>Keeps the volume of a terminating PVC from being deleted with it.</summary>
+    public static Task<ApiResponse> RetainAsync(ApiServer server, PlannedObject step, CancellationToken cancellation) =>
+        PatchAsync(server, step, new() { ["persistentVolumeReclaimPolicy"] = "Retain" }, cancellation);
 
-    /// <summary>
-    /// Returns instructions for keeping the data of a terminating PVC. The data is deleted with the PVC unless the
-    /// volume's reclaim policy is Retain.
-    /// </summary>
-    public static IReadOnlyList<string> RetainInstructions(JsonObject resource) =>
-        resource.Kind() == "PersistentVolumeClaim"
-        && resource["spec"].Field("volumeName")?.ToString() is { } name
-        && IsObjectName(name)
-            ?
-            [
-                $"PVC {resource["metadata"].Field("namespace")}/{resource["metadata"].Field("name")} is terminating. To"
-                    + $" keep its data, run this command before the PVC is deleted:",
-                $"kubectl patch pv {name} -p '{{\"spec\":{{\"persistentVolumeReclaimPolicy\":\"Retain\"}}}}'",
-            ]
-            : [];
-
-    async Task<VolumeState> StateAsync(string name, JsonNode? claim)
+    /// <summary>Points the volume to the restored PVC. Returns the reason for a failure, or <c>null</c>.</summary>
+    public static async Task<string?> RebindAsync(ApiServer server, PlannedObject step, CancellationToken cancellation)
     {
-        // Validate the name, because users control it and it becomes part of a shell command.
-        if (!IsObjectName(name))
-            return VolumeState.Missing;
-        try
-        {
-            var volume = await ObjectLookup.ReadAsync(connection, Prefix + name, null);
-            if (!volume.Exists || volume.Resource.Field("metadata").Field("deletionTimestamp") is not null)
-                return VolumeState.Missing;
-            if (volume.Resource is null)
-                return VolumeState.Unknown;
-            var claimRef = volume.Resource["spec"].Field("claimRef");
-            return claimRef is null ? VolumeState.Free
-                : !FieldEquals(claimRef, claim, "namespace") || !FieldEquals(claimRef, claim, "name")
-                    ? VolumeState.BoundElsewhere
-                : claimRef.Field("uid") is null ? VolumeState.Free
-                : VolumeState.Released;
-        }
-        catch (Exception exception) when (exception is BackupException or RpcException)
-        {
-            // A user who can read PVCs may not have permission to read PersistentVolumes.
-            return VolumeState.Unknown;
-        }
+        var claim = await server.GetAsync(ClaimType.ObjectPath(step.Claim!.Namespace, step.Claim.Name), cancellation);
+        if (!claim.IsSuccess || claim.Body.IsTerminating() || claim.Body.Text("spec", "volumeName") != step.Key.Name)
+            return "its PVC was not restored";
+        var reference = new JsonObject { ["uid"] = claim.Body.Text("metadata", "uid"), ["resourceVersion"] = null };
+        var response = await PatchAsync(server, step, new() { ["claimRef"] = reference }, cancellation);
+        return !response.IsSuccess ? response.Message
+            : response.Body.IsTerminating() ? "it is being deleted"
+            : response.Body.Text("spec", "claimRef", "uid") != reference.Text("uid") ? "it now belongs to another PVC"
+            : null;
     }
 
-    static bool FieldEquals(JsonNode one, JsonNode? other, string field) =>
-        one.Field(field)?.ToString() == other.Field(field)?.ToString();
+    /// <summary>Patches the volume's spec, provided that it is still bound as it was in the plan.</summary>
+    static async Task<ApiResponse> PatchAsync(
+        ApiServer server,
+        PlannedObject step,
+        JsonObject spec,
+        CancellationToken cancellation
+    )
+    {
+        var uid = KubernetesObject.Read(step.Current!).Text("spec", "claimRef", "uid");
+        return await Retries.UpdateAsync(
+            server,
+            VolumeType.ObjectPath(namespaceName: null, step.Key.Name),
+            live =>
+                live.Text("spec", "claimRef", "uid") != uid
+                    ? null
+                    : Retries.Patch(
+                        VolumeType.ObjectPath(null, step.Key.Name),
+                        live,
+                        new() { ["spec"] = spec.DeepClone() }
+                    ),
+            cancellation
+        );
+    }
 
-    static bool IsObjectName(string text) =>
-        text.Length > 0 && char.IsAsciiLetterOrDigit(text[0]) && !text.AsSpan().ContainsAnyExcept(NameCharacters);
+    static bool IsAvailable(JsonNode? volume, KubernetesKey claim) =>
+        volume.At("spec", "claimRef") is not { } reference
+        || (reference.Text("namespace"), reference.Text("name"), reference.Text("uid"))
+            == (claim.Namespace, claim.Name, null);
+
+    static PlannedObject Note(PlannedObject planned, string note) => planned with { Notes = [.. planned.Notes, note] };
 }

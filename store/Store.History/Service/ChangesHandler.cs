@@ -105,7 +105,11 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)
         {
-            throw context.Resolver.TooOld(since, e.Status.Detail);
+            // A time means "as far back as", whereas a client that passes a revision relies on a list without gaps.
+            var tooOld = context.Resolver.TooOld(since, e.Status.Detail);
+            if (since!.PointCase == PointInTime.PointOneofCase.Revision || tooOld.StatusCode != StatusCode.OutOfRange)
+                throw tooOld;
+            await context.Responses.SendAsync(new ChangesResponse { HistoryStart = tooOld.Status.Detail });
         }
     }
 }

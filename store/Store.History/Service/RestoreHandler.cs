@@ -18,6 +18,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
     public async Task RestoreAsync(RestoreRequest request, RpcCall call)
     {
         using var context = await contexts.OpenAsync(call, (request.Key, request.RangeEnd), request.Yaml);
+        var mode = new RestoreMode(request.DryRun, request.CheckOnly, request.Raw);
         var restore = new Restore
         {
             Key = request.Key,
@@ -29,7 +30,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         if (context.Resolver.TryResolve(request.To, out var to))
         {
             context.Resolver.RequireAfterFirstWrite(request.To, to, startsEmpty: call.Tenant?.IsRoleTenant != true);
-            await RunAsync(context, restore, to, request.DryRun, request.Raw);
+            await RunAsync(context, restore, to, mode);
             return;
         }
         await using var old = await context.ReadRangeAsync(request.To, request.Key, request.RangeEnd);
@@ -37,7 +38,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             context.Reader.KeyValuesAt(request.Key, request.RangeEnd, context.Revision)
         );
         var plan = new BackupRestorePlan(context.Reader, restore);
-        await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, request.DryRun, request.Raw);
+        await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, mode);
     }
 
     public async Task RevertAsync(RevertRequest request, RpcCall call)
@@ -47,6 +48,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         using var context = await contexts.OpenAsync(call, own, request.Yaml);
         if (call.Tenant is not null && request.Revision <= context.Reader.Scope.Created)
             throw context.Resolver.BeforeCreation(new() { Revision = request.Revision });
+        var mode = new RestoreMode(request.DryRun, request.CheckOnly, request.Raw);
         var restore = new Restore
         {
             PlannedRevision = request.PlannedRevision,
@@ -61,13 +63,13 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             var (first, last) = await writer.AuthorizeKeysAsync(context, keys, request.DryRun);
             restore.Key = first ?? own.Key;
             restore.RangeEnd = last is null ? ByteString.Empty : ByteString.CopyFrom([.. last.Span, 0]);
-            await RunAsync(context, restore, to, request.DryRun, request.Raw);
+            await RunAsync(context, restore, to, mode);
             return;
         }
         (to, var changes) = await ReadFromBackupsAsync(context, own, request.Revision);
         await writer.AuthorizeKeysAsync(context, changes.Select(change => change.Key), request.DryRun);
         var plan = new BackupRestorePlan(context.Reader, restore);
-        await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, request.DryRun, request.Raw);
+        await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, mode);
     }
 
     /// <summary>Reads the changes of a compacted revision from backups. Also returns the preceding revision.</summary>
@@ -112,13 +114,13 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
     }
 
     /// <summary>Restores from the member's history.</summary>
-    Task RunAsync(HistoryContext context, Restore restore, ResolvedRevision to, bool isDryRun, bool isRaw)
+    Task RunAsync(HistoryContext context, Restore restore, ResolvedRevision to, RestoreMode mode)
     {
         restore.ToRevision = to.Revision;
         var response = new RestoreResponse { Header = context.Header, To = to };
         var plan = context.Reader.Plan(restore);
-        if (!isDryRun)
-            return writer.ApplyAsync(context, plan, restore, response, isRaw);
+        if (!mode.IsDryRun)
+            return writer.ApplyAsync(context, plan, restore, response, mode);
         var changes = context.ScanMessagesAsync(context.Reader.Changes(plan));
         return context.Responses.SendAsync(
             response,
@@ -138,14 +140,13 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         BackupRestorePlan plan,
         IAsyncEnumerable<KeyVersions> keys,
         ResolvedRevision to,
-        bool isDryRun,
-        bool isRaw
+        RestoreMode mode
     )
     {
         var response = new RestoreResponse { Header = context.Header, To = to };
         var changes = plan.ChangesAsync(keys, context.Revision);
-        if (!isDryRun)
-            return writer.ApplyAsync(context, plan, changes, response, isRaw);
+        if (!mode.IsDryRun)
+            return writer.ApplyAsync(context, plan, changes, response, mode);
         return context.Responses.SendAsync(
             response,
             changes,

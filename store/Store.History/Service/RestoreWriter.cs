@@ -13,6 +13,9 @@ using Store.State;
 
 namespace Store.History.Service;
 
+/// <summary>The dry_run, check_only and raw fields of a restore or revert request.</summary>
+public readonly record struct RestoreMode(bool IsDryRun, bool ChecksOnly, bool IsRaw);
+
 /// <summary>Checks the permissions and limits of a restore plan, and writes it through the Raft log.</summary>
 /// <param name="maxBytes">The maximum memory in bytes that one restore may use.</param>
 public sealed class RestoreWriter(
@@ -80,7 +83,7 @@ public sealed class RestoreWriter(
         RestorePlan plan,
         Restore restore,
         RestoreResponse response,
-        bool isRaw
+        RestoreMode mode
     )
     {
         while (await context.ScanAsync(plan.Advance))
@@ -90,10 +93,10 @@ public sealed class RestoreWriter(
             )
                 throw TenantLimitError;
         response.Totals = plan.Totals;
-        if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 })
+        RequireAllowed(plan.WritesKubernetesObjects && !mode.IsRaw, plan.IsOutdated);
+        RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
+        if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 } && !mode.ChecksOnly)
         {
-            RequireAllowed(plan.WritesKubernetesObjects && !isRaw, plan.IsOutdated);
-            RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
             await context.ReserveAsync(plan.Bytes);
             // The request is tiny, so the tenant's write rate is charged with the work that it causes.
             context.Call.Share?.Additions.Charge(plan.Examined.Bytes + plan.Examined.Keys * ChangeOverheadBytes);
@@ -116,10 +119,12 @@ public sealed class RestoreWriter(
         BackupRestorePlan plan,
         IAsyncEnumerable<Change> changes,
         RestoreResponse response,
-        bool isRaw
+        RestoreMode mode
     )
     {
-        var all = await CollectAsync(context, changes, plan.PlannedRevision, isRaw);
+        var all = await CollectAsync(context, changes, plan.PlannedRevision, mode.IsRaw);
+        if (mode.ChecksOnly)
+            all.Clear();
         try
         {
             foreach (var txn in BackupRestorePlan.Transactions(all, options.MaxRequestBytes))

@@ -1,4 +1,5 @@
 using Store.Node.Replication;
+using Store.Protocol;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.State;
@@ -16,7 +17,10 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
         if (call.Credentials.IsAnonymous)
-            return default;
+            // A stream is authenticated only when its request arrives.
+            return call.Request is not null && SelectedTenant(call) is not null
+                ? new(StoreError.TenantNotFound)
+                : default;
         var auth = node.View.Auth;
         return auth.Users.GetValueOrDefault(call.Credentials.User!) is null or { Roles: [] }
             ? EnterAfterCatchingUpAsync(call)
@@ -39,11 +43,27 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
     RpcResult Enter(RpcCall call, AuthView auth)
     {
         (call.Tenant, call.Keyspace) = (auth.TenantOf(call.Credentials.User), auth.KeyspaceOf(call.Credentials.User));
-        call.Stream?.Keyspace = call.Keyspace;
         call.Audit?.Tenant = call.Tenant;
+        if (SelectedTenant(call) is { } name && Select(call, auth, name) is var error and not StoreError.None)
+            return error;
+        call.Stream?.Keyspace = call.Keyspace;
         if (call.Keyspace != Keyspace.Whole)
             call.Keyspace.TranslateRequest(call.Request);
         return call.Connection is { } connection ? Join(call, connection, auth.Tenants) : default(RpcResult);
+    }
+
+    static string? SelectedTenant(RpcCall call) => call.Http.Request.Headers[TenantHeader.Name];
+
+    /// <summary>Gives root a tenant's keyspace. The call keeps root's permissions and limits.</summary>
+    static StoreError Select(RpcCall call, AuthView auth, string name)
+    {
+        if (auth.Users.GetValueOrDefault(call.Credentials.User!) is not { IsRoot: true })
+            return StoreError.PermissionDenied;
+        if (auth.Tenants.Find(Uri.UnescapeDataString(name)) is not { } tenant)
+            return StoreError.TenantNotFound;
+        call.Keyspace = tenant.Keyspace;
+        call.Audit?.Tenant = tenant;
+        return tenant.IsFenced ? StoreError.TenantUnavailable : StoreError.None;
     }
 
     /// <summary>Charges the connection to the caller's tenant.</summary>

@@ -15,6 +15,9 @@ sealed class DedicatedKubernetes(string run, string port, string network, string
     /// <summary>The path of the shell script that configures kubectl for this cluster when it is sourced.</summary>
     public string Environment => $"{run}/env";
 
+    /// <summary>Additional flags for the API server, separated by spaces.</summary>
+    public string? ApiServerArguments { get; init; }
+
     public static void Require() =>
         Assert.SkipUnless(Binaries.KubeScripts is not null, "requires the Kubernetes setup scripts in ../shared/kube");
 
@@ -47,6 +50,8 @@ sealed class DedicatedKubernetes(string run, string port, string network, string
             ["KUBE_PORT"] = port,
             ["KUBE_NET"] = network,
         };
+        if (ApiServerArguments is not null)
+            variables["KUBE_APISERVER_ARGS"] = ApiServerArguments;
         // Do not inherit KUBE_CACHE, because that cache contains the binaries of another Kubernetes version.
         if (version is not null)
             (variables["KUBE_VERSION"], variables["KUBE_CACHE"]) = (version, "");

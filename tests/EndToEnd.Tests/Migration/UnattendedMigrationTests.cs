@@ -63,7 +63,7 @@ public sealed class UnattendedMigrationTests : IDisposable
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await new KV.KVClient(etcd[0].Channel).PutAsync(
-            new() { Key = Text("/registry/pods/shop/orders-1-0"), Value = Text("k8s\0 uid-1 ...") },
+            new() { Key = Text("/clusters/a/pods/shop/orders-1-0"), Value = Text("k8s\0 uid-1 ...") },
             cancellationToken: Token
         );
         await File.WriteAllTextAsync(SwitchFile, "true", Token);

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesRestore;
+using Store.State;
 
 namespace Store.Fuzz;
 
@@ -24,6 +25,15 @@ sealed class KubernetesValues : Parser
         "apps/v1 ControllerRevision",
         "certificates.k8s.io/v1 CertificateSigningRequest",
         "example.com/v1 Unknown",
+    ];
+
+    static readonly string[] Directories =
+    [
+        "jobs",
+        "rolebindings",
+        "secrets",
+        ServiceAddresses.Directory,
+        ServedVersions.Crds,
     ];
 
     public override IEnumerable<string> Tokens => ["null", "{}", "[]", "\"\"", "1e999", "\\ud800", "\\n", "\"a\":1,"];
@@ -56,23 +66,28 @@ sealed class KubernetesValues : Parser
             Records.Split(input) is [var kind, var body] ? Envelope(Text(kind), body) : input
         );
         _ = YamlValue.Render(value);
-        if (KubernetesObject.Read(value) is { } resource)
-            PrepareForApply(resource);
+        if (KubernetesObject.Read(value) is not { } resource)
+            return;
+        _ = YamlWriter.Write(resource);
+        foreach (var directory in Directories)
+            PrepareRestore(new("/", KubernetesResource.BuiltIn[directory], "shop", "a"), value);
+        if (
+            value.Span.StartsWith(KubernetesKey.ProtobufMagic) && KubernetesObject.ReadLossless(value) is ({ } whole, _)
+        )
+            _ = KubernetesEncoder.Encode(whole);
     }
 
-    /// <summary>Runs the steps of <c>store restore</c> that do not require a member.</summary>
-    static void PrepareForApply(JsonObject resource)
+    /// <summary>Runs the steps of <c>store restore</c> that require neither a member nor an API server.</summary>
+    static void PrepareRestore(KubernetesKey key, ByteString value)
     {
-        _ = KubernetesObject.IsOfUnknownKind(resource);
-        _ = ObjectSelection.IsTerminating(resource);
-        _ = VolumeBindings.HasDeleteReclaimPolicy(resource);
-        _ = VolumeBindings.RetainInstructions(resource);
-        _ = ServiceAddresses.RemoveAllocated(resource);
-        _ = CrdConversion.TryConvertToV1(resource);
-        ServerManagedFields.Remove(resource);
-        _ = ServerManagedFields.RemoveUnknown(resource);
-        _ = resource.ToJsonString();
-        _ = YamlWriter.Write(resource);
+        var resource = KubernetesObject.Read(value)!;
+        _ = OmittedObjects.IsRuntimeState(key, value);
+        _ = OmittedObjects.ReasonToSkip(key, resource);
+        _ = RestoredObject.Mismatch(key, resource);
+        _ = ObjectText.Effects(key, resource).ToList();
+        _ = Ownership.Managers(resource, resource, new Dictionary<string, string> { ["a"] = "b" });
+        _ = KubernetesObject.ToUtf8(ServerManagedFields.ForUpdate(key, resource, resource));
+        _ = ServedVersions.TryConvert(key, ServerManagedFields.ForCreate(key, resource), "v1");
     }
 
     static byte[] Envelope(string type, byte[] body)

@@ -83,6 +83,48 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task A_user_who_may_not_write_is_denied_before_the_plan_and_the_prompt()
+    {
+        await store.Auth.RoleAddAsync(new() { Name = "viewer" }, store.Root, cancellationToken: Token);
+        await store.Auth.RoleGrantPermissionAsync(
+            new()
+            {
+                Name = "viewer",
+                Perm = new() { Key = Text("a/"), RangeEnd = Text("a0") },
+            },
+            store.Root,
+            cancellationToken: Token
+        );
+        await store.Auth.UserAddAsync(
+            new() { Name = "viewer", Password = "secret" },
+            store.Root,
+            cancellationToken: Token
+        );
+        await store.Auth.UserGrantRoleAsync(
+            new() { User = "viewer", Role = "viewer" },
+            store.Root,
+            cancellationToken: Token
+        );
+        foreach (var command in new[] { "restore a/ --to 3", "revert 5" })
+        {
+            string[] arguments = [.. command.Split(' '), "--user=viewer:secret"];
+            Assert.Equal(0, (await RunProcessAsync("", [.. arguments, "--dry-run"])).Item1);
+            var (code, output, _) = await RunProcessAsync("y\n", arguments);
+            Assert.Equal((1, ""), (code, output));
+        }
+    }
+
+    [Fact]
+    public async Task A_time_before_the_available_history_lists_the_changes_that_exist()
+    {
+        await store.Keys.CompactAsync(new() { Revision = 5, Physical = true }, store.Root, cancellationToken: Token);
+        var (code, output, error) = await RunProcessAsync("", ["history", "a/", "--since", "3d"]);
+        Assert.Equal(0, code);
+        Assert.StartsWith("+ a/new  6", output, StringComparison.Ordinal);
+        Assert.Contains("revision 5", error, StringComparison.Ordinal);
+    }
+
     /// <summary>One of several deleted keys has been written again since the deletion.</summary>
     [Fact]
     public async Task A_plan_marks_keys_written_after_the_deletion_and_lists_the_keys_that_it_keeps()
@@ -325,12 +367,9 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [InlineData("history x --user alice:alice-secret", "permission denied", "smaller range")]
     [InlineData("revert 1", "first write", "revision 2")]
     [InlineData("restore  --to 3", "\"\" with --prefix")]
-    [InlineData(
-        "restore /registry/ --to 3 --namespace shop --raw",
-        "--namespace",
-        "/registry/secrets/shop/ --only-deleted --raw"
-    )]
-    [InlineData("restore a/ --to 3 --namespace shop", "--namespace", "Kubernetes", "/registry/")]
+    [InlineData("restore /registry/ --to 3 --namespace shop --raw", "--namespace", "--only-deleted --raw")]
+    [InlineData("restore --namespace shop --kubeconfig /absent", "kubeconfig", "/absent")]
+    [InlineData("history a/ --tenant absent", "tenant")]
     [InlineData("history a --nonsense", "unknown flag --nonsense", "store history --help")]
     public async Task Invalid_input_produces_a_single_line_error(string command, params string[] expected)
     {

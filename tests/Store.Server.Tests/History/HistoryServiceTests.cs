@@ -294,20 +294,20 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     [Fact]
     public async Task Kubernetes_objects_are_written_only_in_raw_mode()
     {
-        foreach (var key in new[] { "/registry/configmaps/default/a", "/registry/pods/default/a" })
+        foreach (var key in new[] { "/kube/configmaps/default/a", "/kube/pods/default/a" })
         {
-            await PutAsync(key, "1");
-            await PutAsync(key, "2");
+            await PutAsync(key, "k8s\01");
+            await PutAsync(key, "k8s\02");
         }
         var request = new RestoreRequest
         {
-            Key = Text("/registry/"),
-            RangeEnd = Text("/registry0"),
+            Key = Text("/kube/"),
+            RangeEnd = Text("/kube0"),
             To = At(8),
         };
         var rejection = await Assert.ThrowsAsync<RpcException>(() => RestoreAsync(request, store.Root));
         Assert.Equal(StatusCode.FailedPrecondition, rejection.StatusCode);
-        Assert.Contains("kubectl", rejection.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains("--raw", rejection.Status.Detail, StringComparison.Ordinal);
         request.Raw = true;
         var done = await RestoreAsync(request, store.Root);
         Assert.Equal((1, 1), (done.Totals.Changed, done.Totals.Ephemeral));

@@ -177,166 +177,53 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
     }
 
     [Fact]
-    public async Task Deleted_objects_are_printed_for_kubectl_apply_and_nothing_is_written()
+    public async Task A_raw_restore_writes_objects_except_those_that_Kubernetes_recreates()
     {
-        var data = (2, Entry("app.conf", "a = 1\nb: 2\n"));
-        var owner = Message((5, "1"), (6, 1L));
-        await PutAsync("configmaps/default/app", Object("v1", "ConfigMap", (1, Metadata("app")), data));
-        await PutAsync("configmaps/default/child", Object("v1", "ConfigMap", (1, Message((1, "child"), (13, owner)))));
-        await PutAsync(
-            "example.com/things/default/t",
-            ByteString.CopyFromUtf8(
-                """{"apiVersion":"example.com/v1","kind":"Thing","metadata":{"name":"t","uid":"1"}"""
-                    + ""","spec":{"size":1},"status":{}}"""
-            )
-        );
-        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
-        await PutAsync("namespaces/default", Object("v1", "Namespace", (1, Message((1, "default")))));
+        await PutAsync("configmaps/default/app", Object("v1", "ConfigMap", (1, Metadata("app"))));
         await PutAsync("pods/default/app-1", Object("v1", "Pod", (1, Metadata("app-1"))));
-        await PutAsync("secrets/default/s", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:key1:..."));
-        // Like the API server, first mark the object as terminating and then delete it.
-        await PutAsync(
-            "configmaps/default/app",
-            Object("v1", "ConfigMap", (1, Message((1, "app"), (9, Message((1, 1L))))))
-        );
         var last = await DeleteAllAsync() - 1;
-        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{last}");
-        var ephemeral =
-            "Pods, endpoints, events and similar objects are omitted because Kubernetes recreates them. To print one"
-            + $" that was created manually, run: store show KEY --at {last}";
-        const string encrypted =
-            "Objects omitted because the API server encrypted them: 1. If the API server still has the encryption"
-            + " key, restore them with:";
         Assert.Equal(
-            $"""
-            ---
-            apiVersion: v1
-            kind: Namespace
-            metadata:
-              name: default
-            ---
-            apiVersion: apiextensions.k8s.io/v1
-            kind: CustomResourceDefinition
-            metadata:
-              name: things.example.com
-            ---
-            apiVersion: v1
-            kind: ConfigMap
-            metadata:
-              name: app
-              namespace: default
-              labels:
-                app: "true"
-            data:
-              app.conf: |
-                a = 1
-                b: 2
-            ---
-            apiVersion: example.com/v1
-            kind: Thing
-            metadata:
-              name: t
-            spec:
-              size: 1
-            # Objects to restore: 4. Pipe this output into 'kubectl apply -f -'. Nothing was written.
-            # Objects omitted because their controllers recreate them: 1. Use --children to include them.
-            # {ephemeral}
-            # {encrypted}
-            # store restore /registry/secrets/default/ --to {last} --only-deleted --raw
-            # Apply this output twice: the first run creates the CRDs, and the second creates their custom resources.
-
-            """,
-            printed
-        );
-        Assert.Equal(
-            $"Restores 6 ({RegistryPrefix}{CrdKey}, {RegistryPrefix}configmaps/default/app,"
-                + $" {RegistryPrefix}configmaps/default/child and 3 more), skips 1 object that Kubernetes recreates"
+            $"Restores 1 ({RegistryPrefix}configmaps/default/app), skips 1 object that Kubernetes recreates"
                 + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2}\nThe keys were"
                 + $" restored, but any external resources that they refer to were not.\n",
             await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--raw", "--yes")
         );
     }
 
-    /// <summary>A Namespace from Kubernetes 1.20 has the field clusterName (15), which later schemas omit.</summary>
-    [Fact]
-    public async Task Fields_from_other_Kubernetes_versions_do_not_prevent_an_object_from_being_applied()
+    [Theory]
+    [InlineData]
+    [InlineData("--yes")]
+    public async Task Reverting_an_object_is_rejected_before_a_plan_or_prompt_is_printed(params string[] flags)
     {
-        await PutAsync("namespaces/old", Object("v1", "Namespace", (1, Message((1, "old"), (15, "")))));
-        await PutAsync("namespaces/new", Object("v1", "Namespace", (1, Message((1, "new"), (99, "future value")))));
-        var last = await DeleteAllAsync() - 1;
-        Assert.Equal(
-            """
-            ---
-            apiVersion: v1
-            kind: Namespace
-            metadata:
-              name: new
-            ---
-            apiVersion: v1
-            kind: Namespace
-            metadata:
-              name: old
-            # Objects to restore: 2. Pipe this output into 'kubectl apply -f -'. Nothing was written.
-            # Fields omitted because they are from a newer Kubernetes version: 1. Use 'store show' to see them.
-
-            """,
-            await RunAsync("restore", RegistryPrefix, "--to", $"{last}")
-        );
+        await PutAsync("configmaps/default/app", Object("v1", "ConfigMap", (1, Metadata("app"))));
+        var deletion = await DeleteAllAsync();
+        var (code, output, error) = await TryAsync(["revert", $"{deletion}", .. flags]);
+        Assert.Equal((1, ""), (code, output));
         Assert.Contains(
-            "field 99",
-            await RunAsync("show", RegistryPrefix + "namespaces/new", "--at", $"{last}"),
+            $"store restore {RegistryPrefix}configmaps/default/app --to {deletion - 1}",
+            error,
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>
-    /// Kubernetes automatically creates an IPAddress for each Service, so IPAddress objects are omitted without a
-    /// notice.
-    /// </summary>
     [Fact]
-    public async Task An_object_of_an_unknown_kind_is_reported_with_the_command_that_restores_it()
+    public async Task Fields_from_other_Kubernetes_versions_are_shown()
     {
-        var spec = Message((1, "a"));
-        await PutAsync("ipaddresses/a", Object("networking.k8s.io/v1", "IPAddress", (1, Message((1, "a"))), (2, spec)));
-        await PutAsync("widgets/default/w", Object("new.k8s.io/v9", "Widget", (1, Metadata("w")), (2, spec)));
-        var last = await DeleteAllAsync() - 1;
-        var expected =
-            "# No objects to restore.\n"
-            + "# Omitted Widget w because its kind is unknown to this version of the store. To restore its raw"
-            + " value, run:\n"
-            + $"# store restore /registry/widgets/default/w --to {last} --raw\n";
-        Assert.Equal(expected, await RunAsync("restore", RegistryPrefix, "--to", $"{last}"));
-        Assert.Equal(expected, await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--namespace", "default"));
+        await PutAsync("namespaces/new", Object("v1", "Namespace", (1, Message((1, "new"), (99, "future value")))));
+        var shown = await RunAsync("show", RegistryPrefix + "namespaces/new", "--at", "0s");
+        Assert.Contains("field 99", shown, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_custom_resource_is_restored_with_its_CRD_or_omitted()
+    /// <summary>kubectl would apply the items instead of the object.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100)]
+    public async Task A_custom_resource_is_never_shown_as_a_list(int depth)
     {
-        await PutAsync("example.com/things/default/t", ByteString.CopyFromUtf8(Thing));
-        var revisionWithoutCrd = await DeleteAllAsync() - 1;
-        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
-        await PutAsync("example.com/things/default/t", ByteString.CopyFromUtf8(Thing));
-        var with = await DeleteAllAsync() - 1;
-        string[] things = ["restore", RegistryPrefix + "example.com/things/", "--to"];
-        Assert.Equal(
-            """
-            # No objects to restore.
-            # Omitted things.example.com resources because their CRD is missing both now and at the restored revision.
-
-            """,
-            await RunAsync([.. things, $"{revisionWithoutCrd}"])
-        );
-        var printed = await RunAsync([.. things, $"{with}"]);
-        Assert.Equal(
-            ["kind: CustomResourceDefinition", "kind: Thing"],
-            printed.Split('\n').Where(line => line.StartsWith("kind:", StringComparison.Ordinal))
-        );
-        Assert.Contains("twice", printed, StringComparison.Ordinal);
-        // If the CRD still exists, the output does not mention it.
-        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
-        printed = await RunAsync([.. things, $"{with}"]);
-        Assert.DoesNotContain("CustomResourceDefinition", printed, StringComparison.Ordinal);
-        Assert.DoesNotContain("twice", printed, StringComparison.Ordinal);
+        var nested = new string('[', depth) + new string(']', depth);
+        var thing = $$"""{"apiVersion":"example.com/v1","kind":"Thing","items":[{"kind":"Attack"}],"a":{{nested}}}""";
+        await PutAsync("example.com/things/default/t", ByteString.CopyFromUtf8(thing));
+        Assert.DoesNotMatch("items\"?:", await RunAsync("show", RegistryPrefix, "--at", "0s"));
     }
 
     [Fact]
@@ -349,17 +236,11 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
         var (code, output, error) = await TryAsync(restore);
         Assert.Equal(1, code);
         Assert.Matches(
-            "^store restore: .*/registry/secrets/ .*k8s:enc:aescbc:v1:old:.*k8s:enc:aescbc:v1:new:",
+            "^store restore: .*/registry/secrets/default/s: .*k8s:enc:aescbc:v1:old:.*k8s:enc:aescbc:v1:new:",
             Assert.Single(error.TrimEnd().Split('\n'))
         );
-        Assert.DoesNotContain("Wrote revision", output, StringComparison.Ordinal);
+        Assert.Empty(output);
         await PutAsync("secrets/default/t", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:old:..."));
         Assert.Contains("Wrote revision", await RunAsync(restore), StringComparison.Ordinal);
     }
-
-    const string CrdKey = "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
-        ThingCrd =
-            """{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":"""
-            + """{"name":"things.example.com"}}""",
-        Thing = """{"apiVersion":"example.com/v1","kind":"Thing","metadata":{"name":"t","namespace":"default"}}""";
 }

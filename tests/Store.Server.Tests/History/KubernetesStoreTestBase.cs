@@ -29,7 +29,7 @@ public abstract class KubernetesStoreTestBase : IAsyncLifetime
         return store.DisposeAsync();
     }
 
-    protected static ByteString ShopMetadata(string name) => Message((1, name), (3, "shop"), (5, "1234"));
+    internal static ByteString ShopMetadata(string name) => Message((1, name), (3, "shop"), (5, "1234"));
 
     /// <summary>Writes a value under /registry/.</summary>
     /// <returns>The revision of the write.</returns>
@@ -48,12 +48,7 @@ public abstract class KubernetesStoreTestBase : IAsyncLifetime
     protected async Task<string> RunAsync(params string[] arguments)
     {
         var (code, output, error) = await TryAsync(arguments);
-        // The user does not see the YAML comments when the output is piped to kubectl, so the command also prints them
-        // to standard error.
-        Assert.All(error.Split('\n', StringSplitOptions.RemoveEmptyEntries), line =>
-            Assert.Contains("# " + line, output, StringComparison.Ordinal)
-        );
-        Assert.Equal(0, code);
+        Assert.Equal((0, ""), (code, error));
         return output;
     }
 
@@ -68,19 +63,19 @@ public abstract class KubernetesStoreTestBase : IAsyncLifetime
         return (code, output, error);
     }
 
-    protected static ByteString Metadata(string name) =>
+    internal static ByteString Metadata(string name) =>
         Message((1, name), (3, "default"), (5, "1234"), (8, Message((1, 1_795_811_640L))), (11, Entry("app", "true")));
 
-    protected static ByteString Object(string version, string kind, params (int, object)[] fields) =>
+    internal static ByteString Object(string version, string kind, params (int, object)[] fields) =>
         ByteString.CopyFrom([
             .. "k8s\0"u8,
             .. Message((1, Message((1, version), (2, kind))), (2, Message(fields))).Span,
         ]);
 
-    protected static ByteString Entry(string key, object value) => Message((1, key), (2, value));
+    internal static ByteString Entry(string key, object value) => Message((1, key), (2, value));
 
     /// <summary>Encodes the numbered fields as a protobuf message.</summary>
-    protected static ByteString Message(params (int Number, object Value)[] fields)
+    internal static ByteString Message(params (int Number, object Value)[] fields)
     {
         using var buffer = new MemoryStream();
         using (var output = new CodedOutputStream(buffer, leaveOpen: true))

@@ -35,11 +35,6 @@ public sealed class LargeObjectTests : KubernetesStoreTestBase
         var (code, _, error) = await TryAsync("show", Large, $"--at={revision}");
         Assert.Equal(1, code);
         Assert.Matches($"^store show: {Large} .*{TooLarge}.*-o raw", Assert.Single(error.TrimEnd().Split('\n')));
-
-        await DeleteAllAsync();
-        var printed = await RunAsync("restore", RegistryPrefix + "things/", $"--to={revision}");
-        Assert.Contains($"# store restore {Large} --to {revision} --raw", printed, StringComparison.Ordinal);
-        Assert.Contains("name: small", printed, StringComparison.Ordinal);
     }
 
     [Fact]

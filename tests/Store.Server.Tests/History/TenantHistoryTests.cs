@@ -175,8 +175,8 @@ public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClas
     public async Task Kubernetes_objects_of_a_tenant_require_raw_and_its_pods_are_not_restored()
     {
         var own = await Cluster.CreateTenantAsync("kube");
-        await own.PutAsync("/registry/pods/shop/web", "pod");
-        var before = await own.PutAsync("/registry/configmaps/shop/web", "map");
+        await own.PutAsync("/registry/pods/shop/web", "k8s\0pod");
+        var before = await own.PutAsync("/registry/configmaps/shop/web", "k8s\0map");
         await own.Kv.DeleteRangeAsync(new() { Key = All, RangeEnd = All }, cancellationToken: Token);
         var request = new RestoreRequest
         {
@@ -190,7 +190,7 @@ public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClas
         );
         var restored = await ReadAsync(own.History.Restore(new(request) { Raw = true }, cancellationToken: Token));
         Assert.Equal(new() { Recreated = 1, Ephemeral = 1 }, restored.Totals);
-        Assert.Equal(["/registry/configmaps/shop/web=map"], await ContentAsync(own, null));
+        Assert.Equal(["/registry/configmaps/shop/web=k8s\0map"], await ContentAsync(own, null));
     }
 
     [Fact]

@@ -130,8 +130,7 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
         await user.Kv.CompactAsync(new() { Revision = last }, Options);
 
         Assert.True(await NamesRoleAsync(user, history));
-        Assert.True(await NamesRoleAsync(Cluster.Root, history));
-        Assert.True(await NamesRoleAsync(Cluster.Root, ["restore", "/registry/", $"--to={last}"]));
+        Assert.False(await NamesRoleAsync(Cluster.Root, history));
         await Cluster.Root.Auth.UserGrantRoleAsync(new() { User = "past", Role = "store:history" }, Options);
         Assert.False(await NamesRoleAsync(user, history));
 
@@ -140,6 +139,28 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
             var result = (await ManagedCluster.RunStoreAsync([.. arguments, .. client.Flags])).Succeeded();
             return (result.Output + result.Error).Contains("store:history", StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task Only_root_can_select_the_history_of_a_tenant()
+    {
+        var (user, other) = (await Cluster.CreateTenantAsync("chosen"), await Cluster.CreateTenantAsync("unchosen"));
+        await other.PutAsync("/chosen/b", "foreign");
+        var written = await user.PutAsync("/chosen/a", "own");
+        var deleted = await user.Kv.DeleteRangeAsync(new() { Key = AuthEnabledStore.Text("/chosen/a") }, Options);
+        Task<ShellResult> RunAsync(UserClient client, string line) =>
+            ManagedCluster.RunStoreAsync([.. line.Split(' '), .. client.Flags]);
+
+        Assert.Contains(
+            "--tenant",
+            (await RunAsync(Cluster.Root, "history /chosen/")).Output,
+            StringComparison.Ordinal
+        );
+        var show = $"show /chosen/ --at {written} --tenant chosen";
+        Assert.Equal("# /chosen/a\nown", (await RunAsync(Cluster.Root, show)).Succeeded().Output.Trim());
+        Assert.Equal(1, (await RunAsync(other, show)).ExitCode);
+        (await RunAsync(Cluster.Root, $"revert {deleted.Header.Revision} --yes --tenant chosen")).Succeeded();
+        Assert.Equal("# /chosen/a\nown", (await RunAsync(user, "show /chosen/ --at 0s")).Succeeded().Output.Trim());
     }
 
     [Theory]

@@ -64,11 +64,33 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         }
     }
 
-    /// <summary>Returns the value of a key, or <c>null</c> if the key does not exist.</summary>
-    public async Task<ByteString?> ValueAsync(string key, CancellationToken cancellationToken)
+    /// <summary>Returns the values of the keys that end with a suffix, whatever their prefix is.</summary>
+    public async IAsyncEnumerable<ByteString> ValuesAsync(
+        string suffix,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        var range = await RangeAsync(new() { Key = ByteString.CopyFromUtf8(key) }, cancellationToken);
-        return range.Kvs is [var pair, ..] ? pair.Value : null;
+        const int PageKeys = 10_000;
+        var (end, all) = (ByteString.CopyFromUtf8(suffix), ByteString.CopyFrom(0));
+        for (var from = all; ; )
+        {
+            var page = await RangeAsync(
+                new()
+                {
+                    Key = from,
+                    RangeEnd = all,
+                    KeysOnly = true,
+                    Limit = PageKeys,
+                },
+                cancellationToken
+            );
+            foreach (var key in page.Kvs.Select(pair => pair.Key).Where(key => key.Span.EndsWith(end.Span)))
+            foreach (var pair in (await RangeAsync(new() { Key = key }, cancellationToken)).Kvs)
+                yield return pair.Value;
+            if (!page.More)
+                yield break;
+            from = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+        }
     }
 
     /// <summary>Returns the cluster ID and the current revision, using a linearizable read.</summary>

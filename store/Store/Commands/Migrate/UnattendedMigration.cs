@@ -100,8 +100,8 @@ sealed class UnattendedMigration(
     static async Task RejectCircularDependencyAsync(EtcdSource etcd, PodIdentity pod, CancellationToken stopping)
     {
         if (
-            await etcd.ValueAsync($"/registry/pods/{pod.Namespace}/{pod.Name}", stopping) is { } storedPod
-            && storedPod.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(pod.Uid)) >= 0
+            await etcd.ValuesAsync($"/pods/{pod.Namespace}/{pod.Name}", stopping)
+                .AnyAsync(stored => stored.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(pod.Uid)) >= 0, stopping)
         )
             throw new MigrationException(
                 "the source etcd backs the Kubernetes cluster that runs this pod, so the switchover would make that"

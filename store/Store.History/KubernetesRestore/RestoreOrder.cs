@@ -1,0 +1,54 @@
+using Store.State;
+
+namespace Store.History.KubernetesRestore;
+
+/// <summary>Orders objects so that each one is created after the objects that it needs or that restrict it.</summary>
+static class RestoreOrder
+{
+    const string OtherBuiltIn = "*",
+        Custom = "*.*";
+
+    /// <summary>
+    /// Owners come after what they own, so that an operator finds its old Secrets and PVCs instead of generating new
+    /// ones. A new quota rejects requests until its usage is computed, and a webhook does so until its pods run.
+    /// </summary>
+    static readonly string[] Directories =
+    [
+        "namespaces",
+        ServedVersions.Crds,
+        "priorityclasses",
+        "runtimeclasses",
+        "storageclasses",
+        "persistentvolumes",
+        "limitranges",
+        "networkpolicies",
+        "serviceaccounts",
+        "clusterroles",
+        "clusterrolebindings",
+        "roles",
+        "rolebindings",
+        "secrets",
+        "configmaps",
+        "persistentvolumeclaims",
+        "services/specs",
+        OtherBuiltIn,
+        Custom,
+        "resourcequotas",
+        "apiregistration.k8s.io/apiservices",
+        "mutatingadmissionpolicybindings",
+        "validatingadmissionpolicybindings",
+        "mutatingwebhookconfigurations",
+        "validatingwebhookconfigurations",
+    ];
+
+    public static IEnumerable<PlannedObject> Sort(IEnumerable<PlannedObject> objects) =>
+        objects
+            .OrderBy(planned => RankOf(planned.Claim ?? planned.Key))
+            .ThenBy(planned => planned.Action == ObjectAction.Rebind)
+            .ThenBy(planned => planned.Key.ToString(), StringComparer.Ordinal);
+
+    static int RankOf(KubernetesKey key) =>
+        Array.IndexOf(Directories, key.Resource.Directory) is >= 0 and var rank
+            ? rank
+            : Array.IndexOf(Directories, key.Resource.IsCustom ? Custom : OtherBuiltIn);
+}

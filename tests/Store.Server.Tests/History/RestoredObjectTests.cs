@@ -1,0 +1,208 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Store.History.Kubernetes;
+using Store.History.KubernetesApi;
+using Store.History.KubernetesRestore;
+using Store.State;
+using Xunit;
+using static Store.Server.Tests.KubernetesStoreTestBase;
+
+namespace Store.Server.Tests;
+
+/// <summary>
+/// Tests the decisions of a Kubernetes restore that need no API server. The JSON in these tests uses single quotes.
+/// </summary>
+public sealed class RestoredObjectTests
+{
+    const string Bound =
+        "'spec':{'claimRef':{'namespace':'shop','name':'a','uid':'old'},'persistentVolumeReclaimPolicy'";
+
+    [Theory]
+    [InlineData("pods/shop/a", "'ownerReferences':[{'kind':'ReplicaSet','controller':true}]", true)]
+    [InlineData("pods/shop/a", "", false)]
+    [InlineData("jobs/shop/a", "'ownerReferences':[{'kind':'CronJob','controller':true}]", true)]
+    [InlineData("secrets/shop/a", "'ownerReferences':[{'kind':'Database','controller':true}]", false)]
+    [InlineData("persistentvolumeclaims/shop/a", "'ownerReferences':[{'apiVersion':'v1','kind':'Pod'}]", true)]
+    [InlineData("services/endpoints/shop/a", "'managedFields':[{'manager':'kube-controller-manager'}]", true)]
+    [InlineData("services/endpoints/shop/a", "'managedFields':[{'manager':'kubectl'}]", false)]
+    [InlineData("configmaps/shop/kube-root-ca.crt", "", true)]
+    [InlineData("ipaddresses/10.0.0.1", "", true)]
+    public void Only_objects_that_Kubernetes_recreates_are_omitted(string key, string metadata, bool isOmitted) =>
+        Assert.Equal(isOmitted, OmittedObjects.IsRuntimeState(Key(key), Stored(metadata)));
+
+    [Theory]
+    [InlineData("jobs/shop/a", "'status':{'conditions':[{'type':'Complete','status':'True'}]}", true)]
+    [InlineData("jobs/shop/a", "'status':{'active':1}", false)]
+    [InlineData("pods/shop/a", "'status':{'phase':'Succeeded'}", true)]
+    [InlineData("persistentvolumes/a", "'spec':{'persistentVolumeReclaimPolicy':'Delete'}", true)]
+    [InlineData("persistentvolumes/a", "'spec':{'persistentVolumeReclaimPolicy':'Retain'}", false)]
+    public void Finished_work_and_deleted_disks_are_skipped(string key, string body, bool isSkipped)
+    {
+        var resource = Read("'annotations':{'pv.kubernetes.io/provisioned-by':'disks.example'}", body);
+        Assert.Equal(isSkipped, OmittedObjects.ReasonToSkip(Key(key), resource) is not null);
+    }
+
+    [Theory]
+    [InlineData(Bound + ":'Retain'}", null, "Rebind")]
+    [InlineData(Bound + ":'Delete'}", "old", "Rebind")]
+    [InlineData(Bound + ":'Delete'}", null, "empty")]
+    [InlineData("'spec':{'claimRef':{'namespace':'bank','name':'a','uid':'other'}}", null, "empty")]
+    [InlineData("'spec':{'claimRef':{'namespace':'shop','name':'a','uid':'other'}}", null, "empty")]
+    [InlineData(null, null, "empty")]
+    [InlineData("'spec':{'claimRef':{'namespace':'shop','name':'a'}}", null, null)]
+    [InlineData("'spec':{}", null, null)]
+    public void A_PVC_gets_its_volume_back_only_if_the_volume_belonged_to_it(
+        string? volume,
+        string? terminatingUid,
+        string? expected
+    )
+    {
+        const string Spec = "'spec':{'volumeName':'pv'}";
+        var claim = new PlannedObject(Key("persistentvolumeclaims/shop/a"), ObjectAction.Create, [])
+        {
+            Restored = Stored("'uid':'old'", Spec),
+            Current = terminatingUid is null ? null : Stored($"'uid':'{terminatingUid}'", Spec),
+        };
+        var step = VolumeBindings.Plan(claim, Key("persistentvolumes/pv"), volume is null ? null : Stored("", volume));
+        Assert.Equal(expected, step.Select(each => each.DropsVolume ? "empty" : $"{each.Action}").SingleOrDefault());
+    }
+
+    [Fact]
+    public void An_interrupted_restore_rebinds_the_volume_of_the_PVC_that_it_created()
+    {
+        var claim = new PlannedObject(Key("persistentvolumeclaims/shop/a"), ObjectAction.Exists, [])
+        {
+            Restored = Stored("'uid':'old'", "'spec':{'volumeName':'pv'}"),
+            Current = Stored("'uid':'new'", "'spec':{'volumeName':'pv'}"),
+        };
+        var volume = Stored("", Bound + ":'Retain'}");
+        Assert.Equal(
+            ObjectAction.Rebind,
+            VolumeBindings.Plan(claim, Key("persistentvolumes/pv"), volume).Single().Action
+        );
+        Assert.Empty(VolumeBindings.Plan(claim with { Current = claim.Restored }, Key("persistentvolumes/pv"), volume));
+    }
+
+    [Theory]
+    [InlineData(
+        "jobs/shop/a",
+        "'spec':{'selector':{'matchLabels':{'controller-uid':'old'}},'template':{'metadata':{'labels':{'controller-uid':'old'}}}}"
+    )]
+    [InlineData("persistentvolumes/a", "'spec':{'claimRef':{'uid':'old'}}")]
+    [InlineData("secrets/shop/a", "'type':'kubernetes.io/service-account-token','data':{'token':'old'}")]
+    [InlineData("pods/shop/a", "'spec':{'nodeName':'old'},'status':{'podIP':'old'}")]
+    public void Nothing_of_the_old_incarnation_is_sent(string key, string body)
+    {
+        var resource = Read("'uid':'old','ownerReferences':[{'uid':'old'}]", body);
+        Assert.DoesNotContain(
+            "old",
+            ServerManagedFields.ForCreate(Key(key), resource).ToJsonString(),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("'managedFields':[{'fieldsV1':{'f:spec':{'f:clusterIP':{}}}}]", "nodePort 30080")]
+    [InlineData(
+        """'annotations':{'kubectl.kubernetes.io/last-applied-configuration':'{\'spec\':{\'ports\':[{\'port\':80,\'nodePort\':30080}]}}'}""",
+        "clusterIP 10.96.0.10"
+    )]
+    [InlineData(
+        "'annotations':{'kubectl.kubernetes.io/last-applied-configuration':'{'}",
+        "clusterIP 10.96.0.10,nodePort 30080"
+    )]
+    public void Only_rejected_addresses_that_Kubernetes_had_allocated_are_given_up(string metadata, string expected)
+    {
+        var service = Read(
+            metadata,
+            "'spec':{'clusterIP':'10.96.0.10','ports':[{'port':80,'nodePort':30080},{'port':81,'nodePort':30081}]}"
+        );
+        var restored = new RestoredObject(
+            Key("services/specs/shop/a"),
+            new("v1", "services", "Service", true),
+            service
+        );
+        var status = Json("{'details':{'causes':[{'field':'spec.clusterIPs'},{'field':'spec.ports[0].nodePort'}]}}");
+        var response = new ApiResponse(HttpStatusCode.UnprocessableEntity, JsonNode.Parse(status.Span), []);
+        var body = ServerManagedFields.ForCreate(restored.Key, service);
+        Assert.Equal(expected, string.Join(',', ServiceAddresses.RemoveRejected(restored, body, response)));
+    }
+
+    [Theory]
+    [InlineData("None", "example.com/v2")]
+    [InlineData("Webhook", null)]
+    public void A_custom_resource_of_an_unserved_version_follows_its_conversion_strategy(
+        string strategy,
+        string? expected
+    )
+    {
+        var definition = Read(
+            "",
+            $"'spec':{{'conversion':{{'strategy':'{strategy}'}},'versions':[{{'name':'v1'}},{{'name':'v2','served':true}}]}}"
+        );
+        var thing = new JsonObject { ["apiVersion"] = "example.com/v1" };
+        Assert.Equal(
+            expected,
+            ServedVersions.CustomType(Key("example.com/things/shop/a"), thing, definition)?.ApiVersion
+        );
+    }
+
+    [Fact]
+    public void An_object_whose_meaning_would_change_is_not_converted()
+    {
+        var type = new ApiType("policy/v1", "poddisruptionbudgets", "PodDisruptionBudget", IsNamespaced: true);
+        RestoredObject? Convert(params (int, object)[] spec) =>
+            RestoredObject.Read(
+                Key("poddisruptionbudgets/shop/a"),
+                type,
+                Object("policy/v1beta1", type.Kind, (2, Message(spec)))
+            );
+        Assert.Equal("policy/v1", Convert((4, "AlwaysAllow"))!.Resource.Text("apiVersion"));
+        Assert.Null(Convert((2, Message())));
+        Assert.Null(Convert((99, "from a later version")));
+    }
+
+    [Fact]
+    public void Unknown_fields_and_kinds_are_sent_as_protobuf_without_loss()
+    {
+        var handler = Message((2, Message((2, Message((1, 1L), (3, "web"))))), (98, "inside an inline message"));
+        var container = Message(
+            (1, "main"),
+            (8, Message((1, Entry("cpu", Message((1, "1")))))),
+            (11, Message((1, handler), (2, 5L))),
+            (99, 0L)
+        );
+        (string Kind, ByteString Spec)[] objects = [("Pod", Message((2, container), (4, -1L))), ("Novelty", container)];
+        foreach (var (kind, spec) in objects)
+        {
+            var stored = Object("v1", kind, (1, Metadata("a")), (2, spec));
+            var restored = RestoredObject.Read(Key("pods/default/a"), new("v1", "pods", kind, true), stored)!;
+            var request = restored.Request(HttpMethod.Post, restored.Resource, user: null);
+            Assert.Equal(KubernetesEncoder.ContentType, request.ContentType);
+            Assert.Equal(stored.ToByteArray(), request.Body);
+        }
+    }
+
+    [Theory]
+    [InlineData("shop", "..")]
+    [InlineData("..", "a")]
+    [InlineData("shop", "a/status")]
+    [InlineData("shop", "%2e%2e")]
+    [InlineData(null, "a")]
+    public void A_name_cannot_change_the_URL(string? space, string name)
+    {
+        var type = new ApiType("v1", "secrets", "Secret", IsNamespaced: true);
+        Assert.Throws<Protocol.ConfigurationException>(() => type.ObjectPath(space, name));
+        Assert.Equal("/api/v1/namespaces/shop/secrets/a%3Fb%23c", type.ObjectPath("shop", "a?b#c"));
+    }
+
+    static KubernetesKey Key(string key) => KubernetesKey.Under("/", "/" + key)!;
+
+    static JsonObject Read(string metadata, string body) => KubernetesObject.Read(Stored(metadata, body))!;
+
+    static ByteString Stored(string metadata, string body = "'spec':{}") =>
+        Json($"{{'apiVersion':'v1','kind':'Object','metadata':{{{metadata}}},{body}}}");
+
+    static ByteString Json(string text) => ByteString.CopyFromUtf8(text.Replace('\'', '"'));
+}
