@@ -30,6 +30,7 @@ help:
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, chart and screenshot of the README' \
 	  'make console-libraries  Bundle the npm packages of the web console after changing their versions' \
+	  'make kubernetes-schema  Add the kinds and fields of the latest Kubernetes version, for history and undo' \
 	  'make format       Format the C# code (CI checks the formatting)'
 
 build: sdk
@@ -126,6 +127,10 @@ crds:
 
 pictures:
 	@.ci/pictures
+
+.PHONY: kubernetes-schema
+kubernetes-schema:
+	@.ci/kubernetes-schema
 
 .PHONY: console-libraries
 console-libraries:

@@ -86,8 +86,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [Fact]
     public async Task A_user_who_may_not_write_is_denied_before_the_plan_and_the_prompt()
     {
-        await store.Auth.RoleAddAsync(new() { Name = "viewer" }, store.Root, cancellationToken: Token);
-        await store.Auth.RoleGrantPermissionAsync(
+        await store.Users.RoleAddAsync(new() { Name = "viewer" }, store.Root, cancellationToken: Token);
+        await store.Users.RoleGrantPermissionAsync(
             new()
             {
                 Name = "viewer",
@@ -96,12 +96,12 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             store.Root,
             cancellationToken: Token
         );
-        await store.Auth.UserAddAsync(
+        await store.Users.UserAddAsync(
             new() { Name = "viewer", Password = "secret" },
             store.Root,
             cancellationToken: Token
         );
-        await store.Auth.UserGrantRoleAsync(
+        await store.Users.UserGrantRoleAsync(
             new() { User = "viewer", Role = "viewer" },
             store.Root,
             cancellationToken: Token

@@ -87,7 +87,8 @@ public sealed class RestoredObjectTests
     [Theory]
     [InlineData(
         "jobs/shop/a",
-        "'spec':{'selector':{'matchLabels':{'controller-uid':'old'}},'template':{'metadata':{'labels':{'controller-uid':'old'}}}}"
+        "'spec':{'selector':{'matchLabels':{'controller-uid':'old'}},"
+            + "'template':{'metadata':{'labels':{'controller-uid':'old'}}}}"
     )]
     [InlineData("persistentvolumes/a", "'spec':{'claimRef':{'uid':'old'}}")]
     [InlineData("secrets/shop/a", "'type':'kubernetes.io/service-account-token','data':{'token':'old'}")]
@@ -105,7 +106,8 @@ public sealed class RestoredObjectTests
     [Theory]
     [InlineData("'managedFields':[{'fieldsV1':{'f:spec':{'f:clusterIP':{}}}}]", "nodePort 30080")]
     [InlineData(
-        """'annotations':{'kubectl.kubernetes.io/last-applied-configuration':'{\'spec\':{\'ports\':[{\'port\':80,\'nodePort\':30080}]}}'}""",
+        """'annotations':{'kubectl.kubernetes.io/last-applied-configuration':"""
+            + """'{\'spec\':{\'ports\':[{\'port\':80,\'nodePort\':30080}]}}'}""",
         "clusterIP 10.96.0.10"
     )]
     [InlineData(
@@ -139,7 +141,8 @@ public sealed class RestoredObjectTests
     {
         var definition = Read(
             "",
-            $"'spec':{{'conversion':{{'strategy':'{strategy}'}},'versions':[{{'name':'v1'}},{{'name':'v2','served':true}}]}}"
+            $"'spec':{{'conversion':{{'strategy':'{strategy}'}},"
+                + "'versions':[{'name':'v1'},{'name':'v2','served':true}]}"
         );
         var thing = new JsonObject { ["apiVersion"] = "example.com/v1" };
         Assert.Equal(

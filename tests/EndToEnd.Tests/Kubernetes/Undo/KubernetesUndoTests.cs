@@ -53,7 +53,11 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
             metadata:
               name: password
               ownerReferences:
-                - {apiVersion: bank.example/v1, kind: Offer, name: monday, controller: true, uid: {{await OwnerUidAsync()}} }
+                - apiVersion: bank.example/v1
+                  kind: Offer
+                  name: monday
+                  controller: true
+                  uid: {{await OwnerUidAsync()}}
             stringData: {password: generated}
             """
         );
