@@ -25,6 +25,7 @@ namespace Operator.Controller.Controllers;
 /// </summary>
 sealed partial class StoreClusterController(
     Observer observer,
+    CacheRefresher refresher,
     Executor executor,
     StatusWriter statuses,
     RevisionWriter revisions,
@@ -61,14 +62,19 @@ sealed partial class StoreClusterController(
     public async Task<Result> ReconcileAsync(StoreCluster entity, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(entity);
-        var observed = await observer.ObserveAsync(entity, cancellation);
-        var view = observed.With(new RolloutObservation { IsAdmitted = rollouts.HasSlot(key) }) with
+        var (diagnosis, plan) = await PlanAsync(entity, cancellation);
+        ReconcileError? unconfirmed = null;
+        if (IsDisruptive(plan.Step ?? plan.Retry))
         {
-            Operator = installation,
-            RejectedSteps = rejected.Recent(key, observed.ObservedAt),
-        };
-        var diagnosis = Planner.Diagnose(view);
-        var plan = Planner.Decide(diagnosis);
+            (var freshness, unconfirmed) = await refresher.RefreshAsync(diagnosis.View, cancellation);
+            if (freshness == Freshness.ClusterChanged)
+                return Result.After(PollInterval);
+            // The second plan is not checked again, because an object that changes constantly would block every repair.
+            if (freshness == Freshness.MembersChanged)
+                (diagnosis, plan) = await PlanAsync(entity, cancellation);
+        }
+
+        var view = diagnosis.View;
         if (plan is not { Step: null, Blocked.Count: 0 })
             observer.Invalidate(key);
         var step = plan.Step is MintToken mint ? new RecordToken(mint.Recovered ?? NewToken(), mint) : plan.Step;
@@ -100,10 +106,17 @@ sealed partial class StoreClusterController(
         if (isNext && step is null)
             return Result.Soon;
         if (step is not null)
-            return await ExecuteAsync(entity, view, plan, step, cancellation);
-        return plan.Retry is { } again && await RetryStepAsync(key, view, again, cancellation)
+            return RecordStep(entity, view, plan, step, await ExecuteAsync(step));
+        return plan.Retry is { } again && RecordRetry(key, view, again, await ExecuteAsync(again))
             ? Result.Soon
             : Requeue(key, diagnosis, plan);
+
+        async Task<ReconcileError?> ExecuteAsync(Step next)
+        {
+            var error = unconfirmed ?? await executor.ExecuteAsync(view, next, cancellation);
+            OperatorMetrics.Steps.Increment(next.GetType().Name, error is null ? "success" : "error");
+            return error;
+        }
     }
 
     public void Forget(ObjectKey key)
@@ -117,17 +130,23 @@ sealed partial class StoreClusterController(
         rollouts.Forget(key);
     }
 
-    async Task<Result> ExecuteAsync(
-        StoreCluster entity,
-        ClusterView view,
-        Plan plan,
-        Step step,
-        CancellationToken cancellation
-    )
+    async Task<(Diagnosis, Plan)> PlanAsync(StoreCluster entity, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(entity);
-        var error = await executor.ExecuteAsync(view, step, cancellation);
-        OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
+        var observed = await observer.ObserveAsync(entity, cancellation);
+        var view = observed.With(new RolloutObservation { IsAdmitted = rollouts.HasSlot(key) }) with
+        {
+            Operator = installation,
+            RejectedSteps = rejected.Recent(key, observed.ObservedAt),
+        };
+        var diagnosis = Planner.Diagnose(view);
+        return (diagnosis, Planner.Decide(diagnosis));
+    }
+
+    /// <summary>Records the outcome of a step, and returns the result of the reconcile.</summary>
+    Result RecordStep(StoreCluster entity, ClusterView view, Plan plan, Step step, ReconcileError? error)
+    {
+        var key = ObjectKey.Of(entity);
         if (error is null)
         {
             CertificateEvents.Record(events, entity, step);
@@ -175,15 +194,13 @@ sealed partial class StoreClusterController(
     }
 
     /// <summary>
-    /// Retries a step that was rejected, or whose change was reverted. The change may be reverted again, so the next
-    /// reconcile checks whether the step is still needed.
+    /// Records the outcome of retrying a step that was rejected, or whose change was reverted. The change may be
+    /// reverted again, so the next reconcile checks whether the step is still needed.
     /// </summary>
     /// <returns><c>true</c> if a previously rejected step has succeeded.</returns>
-    async Task<bool> RetryStepAsync(ObjectKey key, ClusterView view, Step step, CancellationToken cancellation)
+    bool RecordRetry(ObjectKey key, ClusterView view, Step step, ReconcileError? error)
     {
         var before = view.RejectedSteps[step.Identity()];
-        var error = await executor.ExecuteAsync(view, step, cancellation);
-        OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
         if (error is null && before.Reason == Reason.ObjectRejected)
         {
             rejected.Remove(key, step);
@@ -235,6 +252,20 @@ sealed partial class StoreClusterController(
             || diagnosis.Members.Any(member => !member.Ready && member.Health.Reason.Class != ReasonClass.Waiting);
         return waits ? Result.After(PollInterval) : Result.After(IdleInterval);
     }
+
+    /// <summary>
+    /// Returns whether the step stops a member, changes the quorum or gives up a volume. Whether such a step is safe
+    /// depends on objects other than its target, which no precondition covers (see <see cref="CacheRefresher"/>).
+    /// </summary>
+    static bool IsDisruptive(Step? step) =>
+        step
+            is Step.DeletePod
+                or Step.DeleteStatefulSet
+                or Step.ScaleStatefulSet { Replicas: 0 }
+                or Step.DeleteClaim
+                or Step.MarkClaim { Mark.IsRemoved: true }
+                or Promote
+                or RemoveMember;
 
     /// <summary>
     /// Returns whether the step's result is cached immediately. Such a step is repeated only if another component

@@ -35,11 +35,15 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
             // If an existing StatefulSet was not observed, the planner rendered it as if it were new, so patch only its
             // labels. The next reconcile then finds the StatefulSet and preserves its bootstrap mode and template.
             var isUnobserved = live is V1StatefulSet && view.StatefulSets.All(set => set.Uid() != live.Uid());
+            // The pod is read after its StatefulSet and not from the cache, which may lack it (see PodRevision).
+            var pod = live is V1StatefulSet ? await writer.GetAsync<V1Pod>($"{name}-0") : default;
+            if (pod.Error is { NotFound: false })
+                return pod.Error;
             var (stored, error) = live is null
                 ? await writer.ApplyAsync(rendered)
                 : await writer.MergeAsync<T>(
                     name,
-                    isUnobserved ? Fields.Labels(live, rendered) : Patch(live, rendered)
+                    isUnobserved ? Fields.Labels(live, rendered) : Patch(live, rendered, pod.Value)
                 );
             if (error is { Conflict: true } && attempt < MaxAttempts)
                 continue;
@@ -82,7 +86,7 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
     /// Builds the patch that corrects drift. It includes the resource version, so that a concurrent change cannot end
     /// up in the checksum.
     /// </summary>
-    Fields Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> desired)
+    static Fields Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> desired, V1Pod? pod)
     {
         var patch = Drift.Patch(live, desired);
         var metadata = patch["metadata"] ??= new JsonObject();
@@ -90,11 +94,7 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
         metadata["resourceVersion"] = live.Metadata.ResourceVersion;
         annotations[Annotations.Checksum] = desired.GetAnnotation(Annotations.Checksum);
         if (live is V1StatefulSet set)
-        {
-            var pod = view.Pods.FirstOrDefault(pod => pod.Name() == $"{set.Name()}-0");
             annotations[Annotations.AcceptedRevisions] = PodRevision.NextAccepted(set, pod);
-        }
-
         return new Fields(patch.Select(field => KeyValuePair.Create(field.Key, (object?)field.Value)));
     }
 }

@@ -194,6 +194,22 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         return removed;
     }
 
+    /// <summary>
+    /// Updates the objects of one StoreCluster from a list of all of them, without waiting for the watch. Cached
+    /// objects that are newer than the list are kept.
+    /// </summary>
+    /// <param name="isIncluded">Selects the names of the objects to update.</param>
+    public void Refresh(ObjectKey cluster, Listing<T> listing, Func<string, bool> isIncluded)
+    {
+        var listed = listing.Items.Select(ObjectKey.Of).Concat(listing.Unreadable.Select(entry => entry.Key));
+        foreach (var key in OwnedBy(cluster).Select(ObjectKey.Of).Except(listed).Where(key => isIncluded(key.Name)))
+            Remove(key, Parse(listing.ResourceVersion));
+        foreach (var item in listing.Items.Where(item => isIncluded(item.Name())))
+            Upsert(item);
+        foreach (var entry in listing.Unreadable.Where(entry => isIncluded(entry.Key.Name)))
+            Reject(entry);
+    }
+
     void AddTombstone(ObjectKey key, ulong version)
     {
         unreadable = unreadable.Remove(key);

@@ -155,6 +155,7 @@ sealed partial class OperatorService(
                     ? new NetworkPolicyPeers(options.OwnNamespace, options.MonitoringNamespaces)
                     : null
             ),
+            new CacheRefresher(api, caches),
             new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),

@@ -18,10 +18,19 @@ public static class PodRevision
         && !Accepted(set).Contains(revision)
         && Current(set) is not null;
 
-    /// <summary>Returns the value of <see cref="Annotations.AcceptedRevisions"/> for the next write.</summary>
+    /// <summary>
+    /// Returns the value of <see cref="Annotations.AcceptedRevisions"/> for the next write. Dropping a revision that a
+    /// pod uses would restart a healthy member. Revisions are therefore dropped only after the StatefulSet controller
+    /// has observed the latest template, because it may create a pod from an earlier one until then.
+    /// </summary>
+    /// <param name="pod">The member's pod, which must have been read from the API server after the StatefulSet.</param>
     public static string NextAccepted(V1StatefulSet set, V1Pod? pod) =>
-        string.Join(' ', Accepted(set).Where(revision => revision == pod?.GetLabel(Label)).Union([Current(set)]))
-            .Trim();
+        string.Join(
+            ' ',
+            Current(set) is { } current
+                ? Accepted(set).Where(revision => revision == pod?.GetLabel(Label)).Union([current])
+                : Accepted(set)
+        );
 
     /// <summary>
     /// Returns the StatefulSet's update revision, or <c>null</c> if the StatefulSet has drifted or its controller has

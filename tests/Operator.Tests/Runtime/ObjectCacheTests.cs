@@ -29,6 +29,25 @@ public sealed class ObjectCacheTests
         Assert.Null(Get("a"));
     }
 
+    [Fact]
+    public void A_refresh_changes_only_the_selected_objects_of_one_cluster_that_are_older_than_the_list()
+    {
+        foreach (var name in new[] { "changed", "deleted", "excluded" })
+            store.Upsert(Pod(name, 10, "orders"));
+        store.Upsert(Pod("newer", 21, "orders"));
+        store.Upsert(Pod("other", 10, "billing"));
+        store.Refresh(
+            new ObjectKey("shop", "orders"),
+            new Listing<V1Pod>([Pod("changed", 15, "orders"), Pod("excluded", 15, "orders")], "20", []),
+            name => name != "excluded"
+        );
+        Assert.False(store.Upsert(Pod("deleted", 12, "orders")));
+        Assert.Equal(
+            ["changed 15", "excluded 10", "newer 21", "other 10"],
+            store.All.Select(pod => $"{pod.Name()} {pod.ResourceVersion()}").Order(StringComparer.Ordinal)
+        );
+    }
+
     /// <summary>The watch event can arrive before the response to the operator's own write.</summary>
     [Fact]
     public void A_stale_response_does_not_restore_a_deleted_object()

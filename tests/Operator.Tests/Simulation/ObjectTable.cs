@@ -57,6 +57,9 @@ sealed class ObjectTable(TimeProvider time)
     /// <summary>The requests that currently fail with a server error, such as "GET secrets".</summary>
     public HashSet<string> Failing { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The kinds whose watches currently deliver no events, such as "pods".</summary>
+    public HashSet<string> StalledWatches { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The maximum number of PVCs that the quota allows, or <c>null</c> for no limit.</summary>
     public int? MaxClaims { get; set; }
 

@@ -160,6 +160,7 @@ sealed class SimulatedOperator : IDisposable
                 platform ?? new PlatformPolicy(),
                 neighbors
             ),
+            new CacheRefresher(api, caches),
             new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
@@ -194,20 +195,11 @@ sealed class SimulatedOperator : IDisposable
     /// <summary>Delivers all pending events, or a random number of them if watches lag.</summary>
     public void Deliver(WatchMode watches)
     {
-        foreach (var feed in feeds)
+        foreach (var feed in feeds.Where(feed => !table.StalledWatches.Contains(feed.Plural)))
         {
             if (feed.Read == table.History.Count)
                 feed.LastSyncedAt = time.GetUtcNow();
             var late = time.GetUtcNow() - feed.LastSyncedAt >= MaxLag;
-            // The StoreTenant watch draws no random numbers in runs without tenants, so their seeds replay as recorded.
-            if (
-                feed.Plural == "storetenants"
-                && !table.History.Skip(feed.Read).Any(change => change.Plural == feed.Plural)
-            )
-            {
-                feed.Read = table.History.Count;
-                continue;
-            }
             if (watches == WatchMode.Lagging && !late && random!.NextDouble() < 0.8)
                 continue;
             Deliver(
