@@ -33,6 +33,7 @@ public static class HistoryMethods
         return
         [
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
+            .. Methods(new ActivityHandler(contexts)),
             .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
             .. Methods(new TenantRestoreHandler(node, new(identity, node, options), new(node, options), agents)),
         ];
@@ -82,6 +83,16 @@ public static class HistoryMethods
                 Subject = request =>
                     new(request) { Revision = request.Revision, IsDryRun = request.DryRun || request.CheckOnly },
             },
+        ];
+
+    public static RpcMethod[] Methods(MemberHealthHandler health) =>
+        [new Unary<HealthRequest>(health.HealthAsync, AnyUser, Unmetered | OnLearners, "history/health")];
+
+    public static RpcMethod[] Methods(ActivityHandler activity) =>
+        [
+            Read<TimelineRequest>(activity.TimelineAsync, r => (r.Key, r.RangeEnd), "history/timeline"),
+            Read<ActivityRequest>(activity.ActivityAsync, r => (r.Key, r.RangeEnd), "history/activity"),
+            Read<UsageRequest>(activity.UsageAsync, r => (r.Key, r.RangeEnd), "history/usage"),
         ];
 
     public static RpcMethod[] Methods(TenantRestoreHandler tenants) =>

@@ -34,6 +34,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly WriteAheadLog log;
     readonly LogWriter writer;
     readonly EngineFlusher flusher;
+    readonly HttpDialer dialer;
     readonly PeerNetwork network;
     readonly PeerServer server;
     readonly SnapshotOutbox snapshotOutbox;
@@ -59,7 +60,7 @@ public sealed class StoreNode : IAsyncDisposable
     StoreNode(NodeOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time, ILogger logger)
     {
         (this.options, this.time, this.logger) = (options, time, logger);
-        (data, log) = (storage.Data, storage.Log);
+        (data, log, dialer) = (storage.Data, storage.Log, tls);
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         clusterLog = new(storage.ClusterId, storage.Self, logger);
         authLog = new(storage.State.View.Auth, logger);
@@ -95,6 +96,11 @@ public sealed class StoreNode : IAsyncDisposable
     public MemberIdentity Identity { get; }
 
     public ReplicaLoop Loop { get; }
+
+    public IEnumerable<NodeId> UnreachablePeers =>
+        network.Cluster.Members.Keys.Where(id => id != network.Self && !network.IsConnected(id));
+
+    public DateTimeOffset? PeerCertificateExpiry => dialer.CertificateExpiry;
 
     RocksEngine Engine => Volatile.Read(ref engine);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Security;
+using Operator.Api;
 using Operator.Cli.Platform;
 using Operator.Cli.Tunnel;
 
@@ -9,9 +10,13 @@ static class ConsoleCommand
 {
     public static async Task RunAsync(Invocation run)
     {
-        using var tunnel = await run.OpenTunnelAsync(await run.GetClusterAsync());
+        var cluster = await run.GetClusterAsync();
+        using var tunnel = await run.OpenTunnelAsync(cluster);
         await (await tunnel.ConnectAsync(SslApplicationProtocol.Http11, run.Cancellation)).DisposeAsync();
-        using var proxy = new ConsoleProxy(token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token));
+        using var proxy = new ConsoleProxy(
+            token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token),
+            await FindRootPasswordAsync(run, cluster)
+        );
         Terminal.Print(proxy.Link);
         Terminal.Note("The link can be opened only once. Press Ctrl-C to close the console.");
         // Without a desktop, xdg-open would open the single-use link in a text browser.
@@ -20,4 +25,11 @@ static class ConsoleCommand
             Process.Start(opener, [proxy.Link]).Dispose();
         await proxy.ServeAsync(run.Cancellation);
     }
+
+    /// <summary>Returns <c>null</c> if the user may not read the password. The page then prompts for one.</summary>
+    static async Task<string?> FindRootPasswordAsync(Invocation run, StoreCluster cluster) =>
+        cluster.Spec.Auth?.RootSecret is { } root
+        && (await run.Kubectl.FindAsync<V1Secret>(root.Name)).Found is { } secret
+            ? ClientTls.Entry(secret, root.Key)
+            : null;
 }

@@ -31,6 +31,7 @@ public sealed class MemberClient : IDisposable
 
     readonly MemberOptions options;
     readonly GrpcChannel channel;
+    readonly HttpClient http;
     string? token;
 
     public MemberClient(MemberOptions options)
@@ -39,7 +40,10 @@ public sealed class MemberClient : IDisposable
         if (options.CAFile is { } file)
             _ = CertificateFiles.ReadCACertificates(file);
         channel = Open(options.Endpoint);
+        http = new(CreateHandler(options.Endpoint));
     }
+
+    public MemberOptions Options => options;
 
     /// <summary>
     /// Returns the member's status without the incarnation. This call requires no role and also works with etcd.
@@ -147,7 +151,11 @@ public sealed class MemberClient : IDisposable
         }
     }
 
-    public void Dispose() => channel.Dispose();
+    public void Dispose()
+    {
+        channel.Dispose();
+        http.Dispose();
+    }
 
     internal static async Task<T> InvokeAsync<T>(Func<Task<T>> action)
     {
@@ -235,6 +243,48 @@ public sealed class MemberClient : IDisposable
         }
     }
 
+    /// <summary>
+    /// Starts a stream. The first response is awaited inside <c>InvokeAsync</c>, so that the call is retried if the
+    /// token has expired.
+    /// </summary>
+    public async IAsyncEnumerable<T> StreamAsync<T>(
+        Func<GrpcChannel, Metadata, AsyncServerStreamingCall<T>> start,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var (call, hasAny) = await InvokeAsync(
+            async (_, headers) =>
+            {
+                var started = start(channel, headers);
+                try
+                {
+                    return (started, await started.ResponseStream.MoveNext(cancellationToken));
+                }
+                catch
+                {
+                    started.Dispose();
+                    throw;
+                }
+            },
+            cancellationToken
+        );
+        using (call)
+        {
+            for (; hasAny; hasAny = await call.ResponseStream.MoveNext(cancellationToken))
+                yield return call.ResponseStream.Current;
+        }
+    }
+
+    /// <summary>Sends an HTTP GET request with this client's TLS settings.</summary>
+    /// <exception cref="HttpRequestException">The member cannot be reached.</exception>
+    public async Task<HttpResponseMessage> GetAsync(string path, string? authToken, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(options.Endpoint, path));
+        if (authToken is not null)
+            request.Headers.TryAddWithoutValidation("Authorization", authToken);
+        return await http.SendAsync(request, cancellationToken);
+    }
+
     BackupException Unreachable(Exception cause, Exception inner) =>
         new(
             BackupFailure.Member,
@@ -273,7 +323,18 @@ public sealed class MemberClient : IDisposable
         }
     }
 
-    GrpcChannel Open(Uri endpoint)
+    GrpcChannel Open(Uri endpoint) =>
+        GrpcChannel.ForAddress(
+            endpoint,
+            new()
+            {
+                HttpHandler = CreateHandler(endpoint),
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = null,
+            }
+        );
+
+    SocketsHttpHandler CreateHandler(Uri endpoint)
     {
         var handler = new SocketsHttpHandler
         {
@@ -290,14 +351,6 @@ public sealed class MemberClient : IDisposable
         if (options is { CertFile: { } cert, KeyFile: { } key })
             handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
                 CertificateFiles.ReadCertificate(cert, key);
-        return GrpcChannel.ForAddress(
-            endpoint,
-            new()
-            {
-                HttpHandler = handler,
-                DisposeHttpClient = true,
-                MaxReceiveMessageSize = null,
-            }
-        );
+        return handler;
     }
 }

@@ -79,6 +79,8 @@ static class ChangeFormat
 
     static StringBuilder AppendValues(StringBuilder line, Change change)
     {
+        if (change.Masked)
+            return line.Append("   (masked)");
         var (before, after) = (change.Before?.Value, change.After?.Value);
         var (beforeText, afterText) = (Text(before), Text(after));
         var isLong = beforeText?.Length > MaxValueWidth || afterText?.Length > MaxValueWidth;

@@ -11,6 +11,7 @@ static class ChangesCommand
 
         For example:
           store history /config/ --deleted
+          store history --summary
 
         To undo a deletion, pass its revision to store revert.
         The members' audit log (--audit-log-path) records which user made a change.
@@ -29,10 +30,14 @@ static class ChangesCommand
         "List only changes after this point in time."
     );
     static readonly Option<bool> Deleted = new("--deleted") { Description = "List only deletions." };
+    static readonly Option<bool> Summary = new("--summary")
+    {
+        Description = "Group changes by namespace or prefix, and hide Kubernetes heartbeats. Does not search backups.",
+    };
     static readonly Option<uint> Limit = new("--limit")
     {
         HelpName = "N",
-        Description = "Maximum number of changes to list (default: 1000).",
+        Description = "Maximum number of changes to list (default: 1000, or 50 groups).",
     };
 
     public static Command Create() =>
@@ -45,9 +50,23 @@ static class ChangesCommand
             },
             Since,
             Deleted,
+            Summary,
             Limit,
             HistoryCommands.Prefix,
-        }.WithAction(RunAsync, Since);
+        }.WithAction(run => run.Has(Summary) ? SummarizeAsync(run) : RunAsync(run), Since);
+
+    static Task<int> SummarizeAsync(HistoryInvocation run) =>
+        ActivityFormat.PrintAsync(
+            run,
+            new()
+            {
+                Key = run.Keys.Key,
+                RangeEnd = run.Keys.RangeEnd,
+                Since = run.GetPointInTime(Since),
+                DeletionsOnly = run.Has(Deleted),
+                Limit = run.Parsed.GetValue(Limit) is > 0 and var limit ? limit : 50,
+            }
+        );
 
     static async Task<int> RunAsync(HistoryInvocation run)
     {
@@ -60,7 +79,7 @@ static class ChangesCommand
             Limit = run.Parsed.GetValue(Limit),
             WithBackups = true,
         };
-        var responses = run.Connection.ChangesAsync(request);
+        var responses = run.Masked(run.Connection.ChangesAsync(request));
         if (run.IsJson)
             return await run.WriteJsonAsync(responses);
         ResolvedRevision? since = null;

@@ -57,7 +57,7 @@ static class DiffCommand
             To = run.GetPointInTime(To),
             CountOnly = run.Has(Stat),
         };
-        var responses = run.Connection.DifferenceAsync(request);
+        var responses = run.Masked(run.Connection.DifferenceAsync(request));
         if (run.IsJson)
             return await run.WriteJsonAsync(responses);
         // Use a buffered writer, because Console.Out makes a system call for each line.

@@ -19,13 +19,18 @@ public static class HistoryCommands
 
     public static readonly Option<bool> Prefix = new("--prefix") { Description = "Select all keys with this prefix." };
 
+    public static readonly Option<bool> Reveal = new("--reveal")
+    {
+        Description = "Print the data of Kubernetes Secrets instead of masking it.",
+    };
+
     public static readonly Option<string> Format = new("--write-out", "-o", "-w")
     {
         HelpName = "FORMAT",
         Description = "Output format. The json format prints each response in the JSON encoding of the gRPC gateway.",
     };
 
-    static readonly Option<string> Tenant = new("--tenant")
+    public static readonly Option<string> Tenant = new("--tenant")
     {
         HelpName = "NAME",
         Description = "Select the keys of this tenant, under the names that it uses. Requires root.",
@@ -38,6 +43,7 @@ public static class HistoryCommands
             ShowCommand.Create(),
             RestoreKeysCommand.Create(),
             RevertCommand.Create(),
+            ConsoleCommand.Create(),
         ];
 
     public static Option<string> CreatePointInTimeOption(string name, string alias, string description) =>
@@ -53,7 +59,7 @@ public static class HistoryCommands
     /// </param>
     public static Command WithAction(this Command command, Func<HistoryInvocation, Task<int>> run, Option? when)
     {
-        foreach (var option in ConnectionOptions.All.Prepend(Tenant).Prepend(Format))
+        foreach (var option in ConnectionOptions.All.Prepend(Tenant).Prepend(Format).Prepend(Reveal))
             command.Add(option);
         // The NameOf method rejects extra arguments with a more specific message than the parser would.
         command.TreatUnmatchedTokensAsErrors = false;

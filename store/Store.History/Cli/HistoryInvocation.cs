@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Store.History.Connections;
+using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Rpc.Json;
@@ -56,6 +57,15 @@ public abstract record Invocation(ParseResult Parsed, HistoryConnection Connecti
         ?? throw new ConfigurationException(
             $"{option.Name} is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
         );
+
+    /// <summary>Masks the Secret data in responses that will be printed, unless --reveal was specified.</summary>
+    public IAsyncEnumerable<T> Masked<T>(IAsyncEnumerable<T> responses)
+        where T : IMessage => responses.Select(response => Masked(response));
+
+    /// <inheritdoc cref="Masked{T}(IAsyncEnumerable{T})"/>
+    public T Masked<T>(T response)
+        where T : IMessage =>
+        Has(HistoryCommands.Reveal) ? response : DisplayValues.Convert(response, ValueDisplay.MaskedSecrets);
 
     /// <summary>Prompts for confirmation. The end of the input counts as no.</summary>
     public bool Confirm(string question)

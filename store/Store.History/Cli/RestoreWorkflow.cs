@@ -87,6 +87,7 @@ sealed class RestoreWorkflow(
                 return (null, found);
             if (!isDryRun)
                 await encrypted.RequireCurrentKeyAsync(response.Changes);
+            run.Masked(response);
             if (isDryRun && isJson)
                 run.WriteJson(response);
             else

@@ -43,18 +43,26 @@ static class ShowCommand
         };
         var responses = run.Connection.ContentAsync(request);
         if (format == "json")
-            return await run.WriteJsonAsync(responses);
+            return await run.WriteJsonAsync(run.Masked(responses));
         // Redirected output must match the stored value byte for byte.
         await using var bytes = Console.OpenStandardOutput();
-        var found = false;
+        var (found, hasMasked) = (false, false);
         await foreach (var keyValue in responses.SelectMany(response => response.Kvs))
         {
             found = true;
-            if (format == "raw")
+            var masked = run.Has(HistoryCommands.Reveal) ? null : DisplayValues.Masked(keyValue);
+            hasMasked |= masked is not null;
+            if (format != "raw")
+                Write(run, keyValue, masked, bytes);
+            else if (masked is null)
                 keyValue.Value.WriteTo(bytes);
             else
-                Write(run, keyValue, bytes);
+                throw new ConfigurationException(
+                    $"{ChangeFormat.Key(keyValue.Key)} may contain Secret data; to print it, add --reveal"
+                );
         }
+        if (hasMasked)
+            await run.Error.WriteLineAsync("Secret data is masked. To print it, add --reveal.");
         if (found)
             return 0;
         var (name, suggestion) = (run.Keys.Name, await KeySuggestions.FindAsync(run));
@@ -64,11 +72,11 @@ static class ShowCommand
         );
     }
 
-    static void Write(HistoryInvocation run, KeyValue keyValue, Stream bytes)
+    static void Write(HistoryInvocation run, KeyValue keyValue, string? masked, Stream bytes)
     {
         if (!run.Keys.IsSingleKey)
             run.Out.WriteLine("# " + ChangeFormat.Key(keyValue.Key));
-        if (YamlOf(keyValue, run.Keys.IsSingleKey) is { } yaml)
+        if ((masked ?? YamlOf(keyValue, run.Keys.IsSingleKey)) is { } yaml)
             run.Out.Write(run.Keys.IsSingleKey ? yaml : "---\n" + yaml);
         else if (!Console.IsOutputRedirected)
             run.Out.WriteLine(ControlCharacters.Escape(keyValue.Value.ToStringUtf8(), kept: "\n\t"));

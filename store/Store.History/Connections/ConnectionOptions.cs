@@ -6,7 +6,8 @@ namespace Store.History.Connections;
 
 /// <summary>
 /// Defines the etcdctl-compatible options for connecting to a cluster. Each option falls back to etcdctl's environment
-/// variable, such as ETCDCTL_ENDPOINTS for --endpoints.
+/// variable, such as ETCDCTL_ENDPOINTS for --endpoints. If neither an endpoint nor a TLS option is set, the
+/// <see cref="KubeadmFiles"/> are used where they exist.
 /// </summary>
 public static class ConnectionOptions
 {
@@ -15,7 +16,7 @@ public static class ConnectionOptions
     static readonly Option<string> EndpointList = Text(
             "--endpoints",
             "URLS",
-            $"Comma-separated client URLs (default: {DefaultEndpoint})."
+            $"Comma-separated client URLs (default: {DefaultEndpoint}, with kubeadm's certificates if they exist)."
         ),
         CAFile = Text("--cacert", "FILE", "CA bundle that verifies the member's certificate."),
         CertFile = Text("--cert", "FILE", "Client certificate."),
@@ -51,6 +52,9 @@ public static class ConnectionOptions
         var skipVerify = parsed.GetResult(SkipVerify) is { Implicit: false }
             ? parsed.GetValue(SkipVerify)
             : Variable(SkipVerify) is "true" or "1";
+        var isDefault = !skipVerify && (Value(parsed, EndpointList) ?? caFile ?? cert) is null;
+        if (isDefault && KubeadmFiles.Find() is { } kubeadm)
+            (caFile, cert, key) = kubeadm;
         var url = UrlOf(endpoint, usesTls: skipVerify || cert is not null || caFile is not null);
         var (user, password) = (Value(parsed, User), Value(parsed, Password));
         if (user is not null && password is null)

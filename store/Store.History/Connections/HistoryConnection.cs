@@ -41,6 +41,9 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
     public IAsyncEnumerable<ChangesResponse> ChangesAsync(ChangesRequest request) =>
         StreamAsync((history, headers) => history.Changes(request, headers));
 
+    public IAsyncEnumerable<ActivityResponse> ActivityAsync(ActivityRequest request) =>
+        StreamAsync((history, headers) => history.Activity(request, headers));
+
     public IAsyncEnumerable<DifferenceResponse> DifferenceAsync(DifferenceRequest request) =>
         StreamAsync((history, headers) => history.Difference(request, headers));
 
@@ -83,37 +86,11 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
 
     public void Dispose() => member.Dispose();
 
-    Metadata WithTenant(Metadata headers) =>
+    /// <summary>Adds the header that selects <see cref="Tenant"/>.</summary>
+    public Metadata WithTenant(Metadata headers) =>
         Tenant is null ? headers : [.. headers, new(TenantHeader.Name, Uri.EscapeDataString(Tenant))];
 
-    /// <summary>
-    /// Starts a stream. The first response is awaited inside the member client, so that the call is retried if the
-    /// token has expired.
-    /// </summary>
-    async IAsyncEnumerable<T> StreamAsync<T>(
+    IAsyncEnumerable<T> StreamAsync<T>(
         Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> start
-    )
-    {
-        var (call, hasAny) = await member.InvokeAsync(
-            async (channel, headers) =>
-            {
-                var started = start(new(channel), WithTenant(headers));
-                try
-                {
-                    return (started, await started.ResponseStream.MoveNext(CancellationToken.None));
-                }
-                catch
-                {
-                    started.Dispose();
-                    throw;
-                }
-            },
-            CancellationToken.None
-        );
-        using (call)
-        {
-            for (; hasAny; hasAny = await call.ResponseStream.MoveNext(CancellationToken.None))
-                yield return call.ResponseStream.Current;
-        }
-    }
+    ) => member.StreamAsync((channel, headers) => start(new(channel), WithTenant(headers)), CancellationToken.None);
 }

@@ -41,9 +41,15 @@ static class YamlValue
     /// oversized object is replaced by an explanatory comment, because failing the request would also hide all other
     /// keys from the client.
     /// </summary>
-    public static string? Render(ByteString value)
+    public static string? Render(ByteString value) => Render(value, Read(value, out var isTooLarge), isTooLarge);
+
+    public static JsonObject? Read(ByteString value, out bool isTooLarge) =>
+        KubernetesObject.Read(value, MaxNodes, out isTooLarge);
+
+    /// <summary>Renders the result of <see cref="Read"/>, which the caller may have modified.</summary>
+    public static string? Render(ByteString value, JsonObject? read, bool isTooLarge)
     {
-        if (KubernetesObject.Read(value, MaxNodes, out var isTooLarge) is not { } read)
+        if (read is null)
             return isTooLarge ? TooLarge(value, $"it has more than {MaxNodes} fields and list items") : null;
         (read["metadata"] as JsonObject)?.Remove("managedFields");
         var maxLength = (int)Math.Min(MaxLength, (long)LengthPerByte * value.Length);

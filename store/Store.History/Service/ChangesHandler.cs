@@ -33,7 +33,8 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             call,
             (request.Key, request.RangeEnd),
             request.Yaml,
-            request.Limit * IndexedChangeBytes
+            request.Limit * IndexedChangeBytes,
+            request.Reveal
         );
         var response = new ChangesResponse { Header = context.Header };
         var start = request.Since ?? (request.WithBackups ? new() { Revision = Revision.Initial.Value } : null);

@@ -38,9 +38,16 @@ public sealed class HistoryContextFactory(
         RpcCall call,
         (ByteString Key, ByteString RangeEnd) keys,
         bool isYaml,
-        long extraBytes = 0
+        long extraBytes = 0,
+        bool reveals = false
     )
     {
+        if (reveals && !keys.RangeEnd.IsEmpty)
+            throw StatusMapping.ToException(StatusCode.InvalidArgument, "reveal requires a single key, not a range");
+        var display =
+            !isYaml ? ValueDisplay.Stored
+            : reveals ? ValueDisplay.RevealedYaml
+            : ValueDisplay.MaskedYaml;
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         var yamlBytes = isYaml ? YamlValue.MemoryBytes(options.MaxRequestBytes) : 0;
         var memory = await call.AcquireAsync(
@@ -66,7 +73,7 @@ public sealed class HistoryContextFactory(
                 {
                     HidesErrors = call.Tenant is not null,
                 },
-                Responses = new(call, flow.SendTimeout, isYaml),
+                Responses = new(call, flow.SendTimeout, display),
             };
         }
         catch
@@ -136,6 +143,13 @@ public sealed class HistoryContext(
         call.Aborted.ThrowIfCancellationRequested();
         using var permit = await call.AcquireAsync(scans);
         return step();
+    }
+
+    /// <summary>Runs the steps of a scan until one returns <c>false</c>, and yields the thread in between.</summary>
+    public async Task ScanAllAsync(Func<bool> step)
+    {
+        while (await ScanAsync(step))
+            await Task.Yield();
     }
 
     /// <summary>Enumerates a scan in batches, each of which is a step with its own permit.</summary>

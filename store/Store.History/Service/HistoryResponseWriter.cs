@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.History.Kubernetes;
 using Store.Protocol.History;
-using Store.Protocol.Mvccpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
@@ -12,8 +11,7 @@ using Store.State;
 namespace Store.History.Service;
 
 /// <summary>Sends the results of a history stream in messages of bounded size.</summary>
-/// <param name="isYaml">Whether to convert values that are Kubernetes objects to YAML.</param>
-public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, bool isYaml)
+public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, ValueDisplay display)
 {
     /// <summary>
     /// The maximum size of a message in bytes. A message can exceed this size only if it contains a single item.
@@ -22,14 +20,8 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
 
     public Task SendAsync(IMessage response) => SendAsync(response, call.Aborted);
 
-    public Task SendAsync(IMessage response, CancellationToken cancellationToken)
-    {
-        if (isYaml)
-            foreach (var keyValue in ValuesOf(response))
-                if (keyValue is not null && YamlValue.Render(keyValue.Value) is { } yaml)
-                    keyValue.Value = ByteString.CopyFromUtf8(yaml);
-        return timeout.SendAsync(call.Stream!.WriteAsync(response, cancellationToken));
-    }
+    public Task SendAsync(IMessage response, CancellationToken cancellationToken) =>
+        timeout.SendAsync(call.Stream!.WriteAsync(DisplayValues.Convert(response, display), cancellationToken));
 
     /// <summary>Sends items in as many messages as needed.</summary>
     /// <param name="response">The first message, with its other fields already set.</param>
@@ -96,7 +88,7 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
     /// </summary>
     async Task SendEncodedAsync(DifferenceResponse response, ArrayBufferWriter<byte> changes)
     {
-        if (isYaml || !call.Keyspace.IsIdentity)
+        if (display != ValueDisplay.Stored || !call.Keyspace.IsIdentity)
         {
             response.MergeFrom(changes.WrittenSpan);
             await SendAsync(response);
@@ -112,15 +104,4 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
         }
         changes.ResetWrittenCount();
     }
-
-    static IEnumerable<KeyValue?> ValuesOf(IMessage response) =>
-        response switch
-        {
-            ContentResponse content => content.Kvs,
-            ChangesResponse changes => changes.Changes.SelectMany(ValuesOf),
-            DifferenceResponse difference => difference.Changes.SelectMany(ValuesOf),
-            RestoreResponse restore => restore.Changes.SelectMany(ValuesOf),
-            Change change => [change.Before, change.After],
-            _ => [],
-        };
 }

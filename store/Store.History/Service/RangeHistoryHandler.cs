@@ -16,7 +16,8 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
             call,
             (request.Key, request.RangeEnd),
             request.Yaml,
-            contexts.PageBytesOf(request.RangeEnd)
+            contexts.PageBytesOf(request.RangeEnd),
+            request.Reveal
         );
         await using var range = await context.ReadRangeAsync(request.At, request.Key, request.RangeEnd);
         var response = new ContentResponse { Header = context.Header, At = range.At };
@@ -29,7 +30,8 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
             call,
             (request.Key, request.RangeEnd),
             request.Yaml,
-            contexts.PageBytesOf(request.RangeEnd)
+            contexts.PageBytesOf(request.RangeEnd),
+            request.Reveal
         );
         if (!context.Resolver.TryResolve(request.From, out var from))
         {

@@ -35,6 +35,9 @@ public sealed class CertificateStore
     /// <summary>The allowed cipher suites, or <c>null</c> to use the platform defaults.</summary>
     public CipherSuitesPolicy? Suites { get; }
 
+    /// <summary>The time at which the current server certificate expires.</summary>
+    public DateTimeOffset Expiry => Current.Server.TargetCertificate.NotAfter;
+
     /// <summary>Loads the files that <paramref name="options"/> specifies.</summary>
     /// <exception cref="ConfigurationException">A file is missing, unreadable or invalid.</exception>
     public static CertificateStore Open(TlsOptions options, TimeProvider time, ILogger logger)

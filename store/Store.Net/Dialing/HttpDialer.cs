@@ -24,6 +24,8 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
 
     public ProxyRules Proxies { get; init; } = ProxyRules.None;
 
+    public DateTimeOffset? CertificateExpiry => certificates?.Expiry;
+
     /// <summary>
     /// Creates a handler for requests to one member. Create a new handler for each connection, because a handler keeps
     /// the certificates that were current when it was created.

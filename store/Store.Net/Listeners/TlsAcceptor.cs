@@ -26,6 +26,8 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
     readonly TokenBucket rejections = TokenBucket.ForLogLines(TimeProvider.System);
     readonly TokenBucket abandonments = TokenBucket.ForLogLines(TimeProvider.System);
 
+    public DateTimeOffset CertificateExpiry => certificates.Expiry;
+
     /// <summary>
     /// Adds the TLS middleware. Middleware that is added afterward sees the decrypted stream. ALPN offers the
     /// listener's configured protocols.

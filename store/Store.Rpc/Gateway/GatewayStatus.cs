@@ -8,7 +8,7 @@ namespace Store.Rpc.Gateway;
 /// Formats a gRPC status for the gateway. The output includes the fields of etcd 3.6 as well as those of etcd 3.4 and
 /// 3.5, which Patroni and APISIX read.
 /// </summary>
-static class GatewayStatus
+public static class GatewayStatus
 {
     /// <summary>Maps a gRPC status code to an HTTP status code in the same way as grpc-gateway.</summary>
     public static int HttpCode(StatusCode code) =>

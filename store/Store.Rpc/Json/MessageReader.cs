@@ -15,7 +15,7 @@ namespace Store.Rpc.Json;
 /// padding. Unknown fields and enum names are ignored. <see cref="JsonParser"/> is not used, because it reads numbers
 /// as doubles and would lose the low digits of a lease ID.
 /// </summary>
-static class MessageReader
+public static class MessageReader
 {
     /// <summary>Parses a message of the given type.</summary>
     /// <param name="maxElements">

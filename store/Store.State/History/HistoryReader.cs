@@ -248,6 +248,25 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     public KeyValue? Current(ByteString key) =>
         KeyValuesAt(key, ByteString.Empty, new(Reader.Current)).FirstOrDefault();
 
+    /// <summary>
+    /// Returns the first keys of a range that changed after a revision, including deleted keys. The result may also
+    /// contain unchanged keys.
+    /// </summary>
+    public List<KeyHistory> Histories(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long after, int maxKeys)
+    {
+        List<KeyHistory> found = [];
+        var collector = new KeyHistory.Collector(found, maxKeys);
+        IndexReader.WalkChanged(Reader.Root, new(key, rangeEnd), after, ref collector);
+        return found;
+    }
+
+    /// <summary>Reads the result of one change, or returns <c>null</c> if it does not exist or is compacted.</summary>
+    public KeyValue? Read(in KeyHistory history, int index) =>
+        index >= 0 && Reader.Rows.Load(history.IdAt(index)) is { } row ? Responses.KeyValueOf(row) : null;
+
+    /// <summary>Returns the time of a revision in Unix milliseconds, or zero if it is unknown.</summary>
+    public long TimeOf(long revision) => times.TimeOf(new(revision));
+
     /// <summary>Creates the plan for a restore to an uncompacted revision.</summary>
     public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
 

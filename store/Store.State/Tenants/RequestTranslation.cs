@@ -134,6 +134,15 @@ public static class RequestTranslation
             case ContentRequest content:
                 (content.Key, content.RangeEnd) = keyspace.ToStored(content.Key, content.RangeEnd);
                 break;
+            case TimelineRequest timeline:
+                (timeline.Key, timeline.RangeEnd) = keyspace.ToStored(timeline.Key, timeline.RangeEnd);
+                break;
+            case ActivityRequest activity:
+                (activity.Key, activity.RangeEnd) = keyspace.ToStored(activity.Key, activity.RangeEnd);
+                break;
+            case UsageRequest usage:
+                (usage.Key, usage.RangeEnd) = keyspace.ToStored(usage.Key, usage.RangeEnd);
+                break;
             case RestoreRequest restore:
                 (restore.Key, restore.RangeEnd) = keyspace.ToStored(restore.Key, restore.RangeEnd);
                 break;

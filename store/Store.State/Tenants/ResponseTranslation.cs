@@ -111,6 +111,18 @@ public static class ResponseTranslation
             case ContentResponse content:
                 TranslateAll(keyspace, content.Kvs);
                 break;
+            case ActivityResponse activity:
+                foreach (var group in activity.Groups)
+                {
+                    group.Prefix = keyspace.ToClient(group.Prefix);
+                    foreach (var member in group.Members)
+                        member.Key = keyspace.ToClient(member.Key);
+                }
+                break;
+            case UsageResponse usage:
+                foreach (var entry in usage.Entries)
+                    entry.Prefix = keyspace.ToClient(entry.Prefix);
+                break;
             case RestoreResponse restore:
                 TranslateAll(keyspace, restore.Changes.Concat(restore.Kept));
                 break;

@@ -19,8 +19,10 @@ using Store.Config;
 using Store.Debugging;
 using Store.History;
 using Store.History.Backups;
+using Store.History.Service;
 using Store.History.Tenants;
 using Store.History.WebConsole;
+using Store.Net.Listeners;
 using Store.Node;
 using Store.Node.Replication;
 using Store.Rpc.Audit;
@@ -49,6 +51,7 @@ static class ClientApi
     public static RequestRouter Create(
         ServerOptions options,
         StoreNode member,
+        TlsAcceptor? tls,
         AuditLog? audit,
         FlowController flow,
         WebApplication host
@@ -69,7 +72,10 @@ static class ClientApi
         host.Lifetime.ApplicationStopped.Register(leaderLoss.Dispose);
 
         var (agents, pacer) = (new AgentPool(Time), new BatchPacer(Time));
-        var table = new MethodTable(Methods(options, member, flow, access, tokens, agents, pacer, logger));
+        var table = new MethodTable([
+            .. Methods(options, member, flow, access, tokens, agents, pacer, logger),
+            .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
+        ]);
         StartTenantJobs(
             node,
             new(node, agents, OptionsOf(options), Time),

@@ -59,7 +59,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, clients, endpoints));
         GrpcEndpoint.AddServices(builder.Services.AddSingleton(flow));
         var application = builder.Build();
-        var router = ClientApi.Create(options, member, audit, flow, application);
+        var router = ClientApi.Create(options, member, tls, audit, flow, application);
         application.Run(router.InvokeAsync);
         ReplicaMetrics.Observe(options, member.Identity, member.Loop, () => member.Size);
         ImmutableArray<WebApplication> applications = ports.Metrics is []

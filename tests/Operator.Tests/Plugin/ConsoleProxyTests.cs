@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json.Nodes;
 using Operator.Cli.Tunnel;
 using Xunit;
 
@@ -25,7 +26,7 @@ public sealed class ConsoleProxyTests
     {
         using var proxy = Serve();
         using var browser = new HttpClient();
-        Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Cancellation));
+        Assert.True(await OpenAsync(browser, proxy));
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(new Uri(proxy.Link), "/v3/kv/range"));
         request.Headers.Add(header, value);
         using var response = await browser.SendAsync(request, Cancellation);
@@ -38,13 +39,22 @@ public sealed class ConsoleProxyTests
         using var proxy = Serve();
         using HttpClient first = new(),
             second = new();
-        Assert.Equal(
-            HttpStatusCode.Forbidden,
-            (await second.GetAsync(proxy.Link.Split('?')[0], Cancellation)).StatusCode
-        );
-        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Cancellation));
-        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync(proxy.Link, Cancellation)).StatusCode);
-        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Cancellation));
+        var data = new Uri(new Uri(proxy.Link), "/v3/kv/range");
+        Assert.Equal(HttpStatusCode.Forbidden, (await first.GetAsync(data, Cancellation)).StatusCode);
+        Assert.True(await OpenAsync(first, proxy));
+        Assert.False(await OpenAsync(second, proxy));
+        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync(data, Cancellation)).StatusCode);
+        Assert.Equal("member", await first.GetStringAsync(data, Cancellation));
+    }
+
+    [Fact]
+    public async Task The_proxy_authenticates_as_root_for_the_session_but_not_for_pages()
+    {
+        using var proxy = Serve(rootPassword: "password");
+        using var browser = new HttpClient();
+        Assert.True(await OpenAsync(browser, proxy));
+        Assert.Equal("root", await browser.GetStringAsync(new Uri(new Uri(proxy.Link), "/metrics"), Cancellation));
+        Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Cancellation));
     }
 
     [Fact]
@@ -57,14 +67,29 @@ public sealed class ConsoleProxyTests
         Assert.StartsWith("default-src 'none';", policy, StringComparison.Ordinal);
     }
 
-    static ConsoleProxy Serve()
+    /// <summary>Exchanges the link's token for a session, as the page does.</summary>
+    static async Task<bool> OpenAsync(HttpClient browser, ConsoleProxy proxy)
     {
-        var proxy = new ConsoleProxy(ConnectAsync);
+        using var body = new StringContent($$"""{"token":"{{proxy.Link.Split('=')[1]}}"}""");
+        using var response = await browser.PostAsync(
+            new Uri(new Uri(proxy.Link), "/local/session"),
+            body,
+            Cancellation
+        );
+        Assert.False(response.Headers.Contains("Set-Cookie"));
+        var session = (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(Cancellation))!["session"];
+        browser.DefaultRequestHeaders.Add("Console-Session", session ?? "");
+        return session is not null;
+    }
+
+    static ConsoleProxy Serve(string? rootPassword = null)
+    {
+        var proxy = new ConsoleProxy(ConnectAsync, rootPassword);
         _ = proxy.ServeAsync(Cancellation);
         return proxy;
     }
 
-    /// <summary>Opens a connection to a server that responds to every GET request.</summary>
+    /// <summary>Opens a connection to a server that issues a token, and reports whether a request has it.</summary>
     static async Task<Stream> ConnectAsync(CancellationToken cancellation)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -77,13 +102,20 @@ public sealed class ConsoleProxyTests
         async Task RespondAsync(TcpClient server)
         {
             using var reader = new StreamReader(server.GetStream());
+            var body = "member";
             while (await reader.ReadLineAsync(cancellation) is { } line)
             {
-                if (line.Length == 0)
-                    await server.Client.SendAsync(
-                        Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nmember"),
-                        cancellation
-                    );
+                if (line.Contains("/v3/auth/authenticate", StringComparison.Ordinal))
+                    body = """{"token":"issued"}""";
+                if (line == "Authorization: issued")
+                    body = "root";
+                if (line.Length > 0)
+                    continue;
+                await server.Client.SendAsync(
+                    Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n{body}"),
+                    cancellation
+                );
+                body = "member";
             }
         }
     }

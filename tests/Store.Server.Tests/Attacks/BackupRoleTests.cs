@@ -51,7 +51,11 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("etcdserverpb.KV/Txn", new TxnRequest(), true),
         ("storecluster.history.HistoryService/Bounds", new BoundsRequest(), true),
         ("storecluster.history.HistoryService/Backups", new BackupsRequest(), true),
+        ("storecluster.history.HistoryService/Health", new HealthRequest(), true),
         // All other calls are denied.
+        ("storecluster.history.HistoryService/Timeline", new TimelineRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Activity", new ActivityRequest { Key = Text("a") }, false),
+        ("storecluster.history.HistoryService/Usage", new UsageRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Changes", new ChangesRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Difference", new DifferenceRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Content", new ContentRequest { Key = Text("a") }, false),

@@ -72,6 +72,18 @@ static class IsolationCases
                     At = new() { Revision = at.Since + 2 },
                 }
             ),
+            ("HistoryService/Timeline", new TimelineRequest { Key = at.Key, RangeEnd = at.End }),
+            (
+                "HistoryService/Activity",
+                new ActivityRequest
+                {
+                    Key = at.Key,
+                    RangeEnd = at.End,
+                    Since = Since(at),
+                }
+            ),
+            ("HistoryService/Usage", new UsageRequest { Key = at.Key, RangeEnd = at.End }),
+            ("HistoryService/Health", new HealthRequest()),
             ("HistoryService/Restore", new RestoreRequest(Restore(at)) { DryRun = true }),
             ("HistoryService/Revert", new RevertRequest { Revision = at.Since + 2, DryRun = true }),
             ("Lease/LeaseLeases", new LeaseLeasesRequest()),

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Startup;
@@ -29,7 +30,19 @@ public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
     static readonly string[] Victims = ["victim", "kamaji-victim"];
 
     /// <summary>The fields that follow the shared revision counter, the Raft log or the clock.</summary>
-    static readonly string[] Counters = ["header", "newest", "to", "time_ms", "raftIndex", "raftAppliedIndex", "TTL"];
+    static readonly string[] Counters =
+    [
+        "header",
+        "newest",
+        "to",
+        "time_ms",
+        "first_time_ms",
+        "last_time_ms",
+        "bucket_ms",
+        "raftIndex",
+        "raftAppliedIndex",
+        "TTL",
+    ];
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -136,6 +149,13 @@ public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
     {
         var responses = outcome.Responses.ConvertAll(each => each.Descriptor.Parser.ParseFrom(each.ToByteString()));
         responses.ForEach(ClearCounters);
+        // The number of buckets follows the clock.
+        foreach (var buckets in responses.OfType<TimelineResponse>().Select(timeline => timeline.Buckets))
+        {
+            var total = buckets.Sum(bucket => bucket.Writes + bucket.Deletions + bucket.Heartbeats);
+            buckets.Clear();
+            buckets.Add(new TimelineBucket { Writes = total });
+        }
         // A user outside all tenants belongs to the cluster's operator, and sees the size of the whole database.
         foreach (var status in responses.OfType<StatusResponse>().Where(_ => attacker == "readwrite"))
             (status.DbSize, status.DbSizeInUse) = (0, 0);

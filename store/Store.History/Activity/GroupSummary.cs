@@ -1,0 +1,135 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Store.History.Kubernetes;
+using Store.Protocol.History;
+using Store.Protocol.Mvccpb;
+using Store.State;
+using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
+
+namespace Store.History.Activity;
+
+/// <summary>Describes groups of changes. It reads only a few values per group and resource type.</summary>
+sealed class GroupSummary(HistoryReader reader)
+{
+    const int MaxMembers = 100,
+        MaxMemberKeyBytes = 2_048,
+        MaxResources = 50,
+        Samples = 3;
+
+    readonly Dictionary<KubernetesResource, string> kinds = [];
+
+    public ChangeGroup Describe(PendingGroup group)
+    {
+        var (last, first) = (group.Changes[0], group.Changes[^1]);
+        var (directory, restoreRevision) = (last.Key.Directory, (last.Deletion?.First ?? first.Revision) - 1);
+        var keys = group.Changes.DistinctBy(change => change.Key).OrderBy(change => change.Key.Order).ToList();
+        var types = keys.GroupBy(change => change.Key.Directory.Resource).OrderByDescending(type => type.Count());
+        var summary = new ChangeGroup
+        {
+            Type = last.Type,
+            Kubernetes = directory.Resource is not null,
+            Prefix = directory.Resource is not null ? directory.Prefix : CommonDirectory(keys),
+            Namespace = last.Key.Namespace,
+            RestoreRevision = restoreRevision,
+            LastRevision = last.Revision,
+            FirstTimeMs = group.FirstTimeMs,
+            LastTimeMs = group.LastTimeMs,
+            Counts = CountsOf(keys, restoreRevision),
+            Members = { MembersOf(keys, restoreRevision) },
+            Truncated = group.IsTruncated || last.Deletion is { IsPartial: true },
+            Terminating = last.Deletion is { IsTerminating: true },
+        };
+        foreach (var type in types.Take(MaxResources))
+        {
+            if (last.Type is GroupType.Deletions or GroupType.NamespaceDeletion)
+                summary.Restorable += CountRestorable(type, restoreRevision);
+            if (type.Key is { } resource)
+                summary.Resources.Add(
+                    new ResourceChanges
+                    {
+                        Resource = resource.ToString(),
+                        Kind = KindOf(resource, type.First()),
+                        Counts = CountsOf(type, restoreRevision),
+                    }
+                );
+        }
+        return summary;
+    }
+
+    /// <summary>Returns the net effect of a group on a key.</summary>
+    /// <param name="last">The key's last change in the group.</param>
+    static ChangeKind NetKind(FoundChange last, long restoreRevision) =>
+        last.Key.History.IsDeletion(last.Index) ? ChangeKind.Deleted
+        : last.Key.History.IsCreation(last.Index) || !last.Key.History.ExistedAt(restoreRevision) ? ChangeKind.Created
+        : ChangeKind.Changed;
+
+    static ChangeCounts CountsOf(IEnumerable<FoundChange> keys, long restoreRevision)
+    {
+        var counts = keys.CountBy(change => NetKind(change, restoreRevision)).ToDictionary();
+        return new()
+        {
+            Created = counts.GetValueOrDefault(ChangeKind.Created),
+            Changed = counts.GetValueOrDefault(ChangeKind.Changed),
+            Deleted = counts.GetValueOrDefault(ChangeKind.Deleted),
+        };
+    }
+
+    static IEnumerable<GroupMember> MembersOf(List<FoundChange> keys, long restoreRevision) =>
+        from change in keys.Take(MaxMembers)
+        let key = change.Key.History.Key
+        let resource = change.Key.Directory.Resource
+        where key.Length <= MaxMemberKeyBytes
+        select new GroupMember
+        {
+            Key = UnsafeByteOperations.UnsafeWrap(key),
+            Kind = NetKind(change, restoreRevision),
+            Revision = change.Revision,
+            Resource = resource?.ToString() ?? "",
+            Name = resource is null ? "" : ChangeCollector.NameOf(key),
+        };
+
+    /// <summary>The keys are sorted, so the first and the last one determine the common prefix.</summary>
+    static ByteString CommonDirectory(List<FoundChange> keys)
+    {
+        var first = keys[0].Key.History.Key.AsSpan();
+        var common = Math.Min(first.CommonPrefixLength(keys[^1].Key.History.Key), MaxMemberKeyBytes);
+        return ByteString.CopyFrom(KeyScanner.DirectoryOf(first[..common]));
+    }
+
+    /// <summary>
+    /// Counts the missing keys of one type. Lock keys and the Jobs of a CronJob are deleted routinely, so a type is not
+    /// counted if its first few keys all had a lease or a controller.
+    /// </summary>
+    int CountRestorable(IGrouping<KubernetesResource?, FoundChange> type, long restoreRevision)
+    {
+        var missing = type.Where(change =>
+                change.Key.History is { Exists: false } history
+                && history.IsDeletion(change.Index)
+                && history.ExistedAt(restoreRevision)
+            )
+            .ToList();
+        var isRoutine =
+            type.Key is { IsEphemeral: true }
+            || missing.Take(Samples).All(change => LastValue(change) is { } stored && IsManaged(stored));
+        return isRoutine ? 0 : missing.Count;
+    }
+
+    static bool IsManaged(KeyValue stored) =>
+        stored.Lease != 0
+        || (
+            YamlValue.Read(stored.Value, out _)?["metadata"].Field("ownerReferences") is JsonArray owners
+            && owners.Any(owner => owner.Field("controller") is JsonValue flag && flag.ToString() == "true")
+        );
+
+    string KindOf(KubernetesResource resource, FoundChange sample)
+    {
+        const int maxLength = 63;
+        if (kinds.TryGetValue(resource, out var kind))
+            return kind;
+        kind = LastValue(sample) is { } stored ? YamlValue.Read(stored.Value, out _)?.Kind() : null;
+        return kinds[resource] = kind is { Length: <= maxLength } ? kind : "";
+    }
+
+    KeyValue? LastValue(FoundChange change) =>
+        reader.Read(change.Key.History, change.Index - (change.Key.History.IsDeletion(change.Index) ? 1 : 0));
+}

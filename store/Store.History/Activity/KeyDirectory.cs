@@ -1,0 +1,34 @@
+using Google.Protobuf;
+using Store.State;
+
+namespace Store.History.Activity;
+
+/// <summary>What the keys of one directory have in common.</summary>
+/// <param name="Prefix">
+/// The stored form of the API server's prefix. For other keys, it is their top directory within the scanned range.
+/// </param>
+/// <param name="Resource">The type of the objects, or <c>null</c> if the keys are not Kubernetes objects.</param>
+/// <param name="Namespace">Empty for cluster-scoped objects and other keys.</param>
+sealed record KeyDirectory(ByteString Prefix, KubernetesResource? Resource, string Namespace)
+{
+    /// <summary>Whether Kubernetes writes these keys continuously, without any action by a user.</summary>
+    public bool IsHeartbeat { get; init; } =
+        Resource?.Directory
+        is "events"
+            or "leasecandidates"
+            or "leases"
+            or "masterleases"
+            or "peerserverleases"
+            or "ranges";
+
+    /// <summary>
+    /// Whether updates count as heartbeats. Kubelets report the status of Nodes, and the index does not show which
+    /// fields an update changed.
+    /// </summary>
+    public bool UpdatesAreHeartbeats => IsHeartbeat || Resource is { Group: "", Plural: "nodes" };
+
+    public bool HoldsNamespaces => Resource is { Group: "", Plural: "namespaces" };
+
+    public bool IsHeartbeatAt(in KeyHistory history, int index) =>
+        IsHeartbeat || (UpdatesAreHeartbeats && !history.IsDeletion(index) && !history.IsCreation(index));
+}
