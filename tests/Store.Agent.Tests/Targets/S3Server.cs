@@ -12,6 +12,7 @@ sealed class S3Server : IObjectServer
 {
     readonly AmazonS3Client client;
     readonly DirectoryInfo credentials = Directory.CreateTempSubdirectory("s3-test-");
+    bool createsBuckets;
 
     S3Server(Uri url)
     {
@@ -41,9 +42,13 @@ sealed class S3Server : IObjectServer
     {
         var url = new Uri($"http://127.0.0.1:{Environment.GetEnvironmentVariable("S3_PORT") ?? "17480"}");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        var isSeaweed = false;
         try
         {
-            await http.GetAsync(url, cancellationToken);
+            using var response = await http.GetAsync(url, cancellationToken);
+            isSeaweed =
+                response.Headers.NonValidated.TryGetValues("Server", out var product)
+                && product.ToString().StartsWith("SeaweedFS", StringComparison.Ordinal);
         }
         catch (HttpRequestException)
         {
@@ -51,7 +56,7 @@ sealed class S3Server : IObjectServer
                 $"requires an S3 server at {url} with the access key ID test and the secret access key testsecret"
             );
         }
-        var server = new S3Server(url);
+        var server = new S3Server(url) { createsBuckets = isSeaweed };
         await server.client.PutBucketAsync(server.Bucket, cancellationToken);
         return server;
     }
@@ -70,7 +75,14 @@ sealed class S3Server : IObjectServer
 
     public IBackupTarget OpenWithPageSize(int objects) => new S3Target(Location(), objects);
 
-    public LocationOptions MissingLocation => Location() with { Bucket = "no-such-bucket" };
+    public LocationOptions MissingLocation
+    {
+        get
+        {
+            Assert.SkipWhen(createsBuckets, "requires an S3 server that does not create a missing bucket on upload");
+            return Location() with { Bucket = "no-such-bucket" };
+        }
+    }
 
     public string LocationFlag => $"s3://{Bucket}/orders";
 
