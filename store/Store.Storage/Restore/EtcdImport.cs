@@ -1,5 +1,4 @@
 using Store.Raft;
-using Store.State;
 
 namespace Store.Storage;
 
