@@ -92,7 +92,7 @@ public sealed class ApiServer : IDisposable
             )
         {
             var cause = e is OperationCanceledException ? "the request timed out" : e.GetBaseException().Message;
-            return new(0, new JsonObject { ["message"] = $"cannot reach the API server at {Name}: {cause}" }, []);
+            return new(default, new JsonObject { ["message"] = $"cannot reach the API server at {Name}: {cause}" }, []);
         }
     }
 

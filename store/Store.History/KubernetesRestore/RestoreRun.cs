@@ -77,7 +77,7 @@ sealed class RestoreRun(
                 planned.Action == ObjectAction.Create
                     ? await writer.CreateAsync(restored, planned.DropsVolume, notes)
                     : await writer.ReplaceAsync(restored);
-            isUnreachable = outcome.Response.Status == 0;
+            isUnreachable = outcome.Response.Status == default;
             notes.AddRange(outcome.Response.Warnings);
             if (!outcome.IsOwn)
                 return outcome.Error;

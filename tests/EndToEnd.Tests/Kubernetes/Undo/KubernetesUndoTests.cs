@@ -103,7 +103,8 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
             "kubectl create namespace den; kubectl -n den create rolebinding $'\\e[2J?a#b' --clusterrole=view"
                 + " --user=$'\\e[2J'"
         );
-        await cluster.RunAsync(
+        // The API server stores such an object, but fails to encode it in any response except a list.
+        await cluster.TryAsync(
             "kubectl create --raw /apis/den.example/v1/namespaces/den/offers -f -",
             UndoManifests.DisguisedList
         );
@@ -122,7 +123,8 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
             );
         var before = await cluster.RevisionAsync();
         await EtcdctlAsync("del", "--prefix", $"{UndoCluster.Prefix}roles/den/");
-        await cluster.RunAsync("kubectl -n den delete offers.den.example,rolebindings --all");
+        await EtcdctlAsync("del", "--prefix", $"{UndoCluster.Prefix}den.example/offers/den/");
+        await cluster.RunAsync("kubectl -n den delete rolebindings --all");
 
         var plan = await cluster.RunAsync($"store restore --namespace den --to {before} --dry-run");
         Assert.DoesNotContain('\e', plan);
@@ -130,7 +132,9 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
         var statuses = await RestoreAsync($"--namespace den --to {before} --yes", exitCode: 1);
         Assert.All(forged.Keys, name => Assert.Equal(["unrestorable"], statuses[$"roles/den/{name}"]));
         Assert.Equal(["create", "restored"], statuses["rolebindings/den/\e[2J?a#b"]);
-        var offer = await cluster.RunAsync("kubectl get --raw /apis/den.example/v1/namespaces/den/offers/gift");
+        var offer = await cluster.RunAsync(
+            $"store show {UndoCluster.Prefix}den.example/offers/den/gift --at 0s -o raw"
+        );
         Assert.Single(JsonNode.Parse(offer)!["items"]!.AsArray());
         await cluster.TryAsync(
             $"store show {UndoCluster.Prefix}den.example/offers/den/gift --at {before} | kubectl apply -f -"
