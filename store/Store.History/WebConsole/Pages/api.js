@@ -2,6 +2,11 @@
 // kept in session storage, so it survives a reload but is discarded with the tab and is not visible to other sites.
 let token = sessionStorage.getItem('token') ?? '';
 
+// The session with a local proxy, such as `store console`. Unlike a cookie, local storage is private to the port.
+let session = localStorage.getItem('session') ?? '';
+
+const credentials = () => ({ ...(token && { Authorization: token }), ...(session && { 'Console-Session': session }) });
+
 export const userName = () => sessionStorage.getItem('user') ?? '';
 
 function remember(user, login) {
@@ -9,9 +14,6 @@ function remember(user, login) {
   sessionStorage.setItem('user', user);
   sessionStorage.setItem('token', login);
 }
-
-const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** An error response from the store. */
 export class StoreError extends Error {
@@ -29,67 +31,6 @@ export class StoreError extends Error {
 export const ABORTED = 10;
 export const DENIED = 7;
 
-// Keys are binary strings with one character per byte, as atob returns them, so they sort in the store's key order.
-export function bytesOfText(text) {
-  let bytes = '';
-  // Convert one byte at a time, because a function accepts only about 100,000 arguments and a value may be longer.
-  for (const byte of encoder.encode(text)) bytes += String.fromCharCode(byte);
-  return bytes;
-}
-
-/** Decodes UTF-8, or returns null if the bytes are not valid text. */
-export function textOfBytes(bytes) {
-  try {
-    return decoder.decode(Uint8Array.from(bytes, character => character.charCodeAt(0)));
-  } catch {
-    return null;
-  }
-}
-
-/** Escapes every byte as \xNN. */
-const hexEscaped = bytes => bytes.replace(/[^]/g, byte => '\\x' + byte.charCodeAt(0).toString(16).padStart(2, '0'));
-
-/** Escapes every byte that is not printable ASCII. */
-export const escaped = bytes => bytes.replace(/[^\x20-\x7e]/g, byte => hexEscaped(byte));
-
-/**
- * Matches invisible characters, repeated spaces, spaces at either end of a path segment, and text that looks like an
- * escape.
- */
-const AMBIGUOUS = /[\p{Cc}\p{Cf}]|(?! )\p{Z}|(?<![^ /]) | (?![^ /])|\\(?=x[0-9a-fA-F]{2})/gu;
-
-/** Formats a key for display, with escapes that distinguish "a " and "a\0" from "a". */
-export function shown(bytes) {
-  const text = textOfBytes(bytes);
-  return text === null
-    ? escaped(bytes.replace(AMBIGUOUS, character => hexEscaped(character)))
-    : text.replace(AMBIGUOUS, character => hexEscaped(bytesOfText(character)));
-}
-
-/** Parses a key that the user typed in the display format. */
-export const keyOfText = text =>
-  bytesOfText(text).replace(/\\x([0-9a-fA-F]{2})/g, (_, number) => String.fromCharCode(parseInt(number, 16)));
-
-/** Returns the range end for a prefix, or "\0" if the range is unbounded. */
-export function endOf(prefix) {
-  for (let at = prefix.length - 1; at >= 0; at--)
-    if (prefix.charCodeAt(at) < 255)
-      return prefix.slice(0, at) + String.fromCharCode(prefix.charCodeAt(at) + 1);
-  return '\0';
-}
-
-/** Returns whether the key range of a request contains a key. */
-export function rangeContains({ key: first, range_end: end }, key) {
-  if (!end) return key === atob(first);
-  return key >= atob(first) && (atob(end) === '\0' || key < atob(end));
-}
-
-/** Returns the request fields that select a prefix or a single key. */
-export const range = (key, single = false) => ({
-  key: btoa(key || '\0'),
-  ...(single ? {} : { range_end: btoa(endOf(key)) }),
-});
-
 /** Prompts the user to log in again so that a call can be retried. It is null if no user was logged in. */
 let logInAgain = null;
 let pendingLogin = null;
@@ -102,7 +43,7 @@ async function send(path, body, signal) {
   const sent = token;
   const response = await fetch(path, {
     method: 'POST',
-    headers: token ? { Authorization: token } : {},
+    headers: credentials(),
     body: JSON.stringify(body),
     signal,
   });
@@ -121,11 +62,14 @@ async function send(path, body, signal) {
   return send(path, body, signal);
 }
 
-export const call = async (path, body = {}, signal) => (await send('/v3/' + path, body, signal)).json();
+/** Paths that start with a slash belong to the local proxy, and all others to the gateway. */
+const urlOf = path => (path.startsWith('/') ? path : `/v3/${path}`);
+
+export const call = async (path, body = {}, signal) => (await send(urlOf(path), body, signal)).json();
 
 /** Yields the messages of a stream as they arrive. */
 export async function* stream(path, body, signal) {
-  const reader = (await send('/v3/' + path, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = (await send(urlOf(path), body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   try {
     for (;;) {
@@ -142,6 +86,27 @@ export async function* stream(path, body, signal) {
   } finally {
     reader.cancel().catch(() => {});
   }
+}
+
+/** Merges the messages of a stream into one, concatenating their lists. */
+export async function collect(path, body, signal) {
+  const all = {};
+  for await (const message of stream(path, body, signal))
+    for (const [name, value] of Object.entries(message))
+      all[name] = Array.isArray(value) ? (all[name] ?? []).concat(value) : value;
+  return all;
+}
+
+/** Exchanges the link's single-use token for a session. Returns the proxy's description, or null on a member. */
+export async function connectToProxy() {
+  const link = new URLSearchParams(location.search).get('token');
+  if (link) {
+    history.replaceState(null, '', location.pathname + location.hash);
+    // If the link has been used in this browser before, the stored session is still valid.
+    ({ session } = await call('/local/session', { token: link }).catch(() => ({ session })));
+    localStorage.setItem('session', session);
+  }
+  return session ? call('/local/info').catch(() => null) : null;
 }
 
 export async function logIn(name, password) {
@@ -168,9 +133,9 @@ export async function* permittedRanges(user, signal) {
       yield { key: atob(permission.key ?? ''), isDirectory: !!permission.range_end, permission };
 }
 
-/** Returns the member's metrics by name, summed over their labels. With tenants, only root gets them; others get null. */
+/** Returns the member's metrics by name, summed over their labels, or null if the user may not read them. */
 export async function metrics(signal) {
-  const response = await fetch('/metrics', { headers: token ? { Authorization: token } : {}, signal });
+  const response = await fetch('/metrics', { headers: credentials(), signal });
   if ([403, 404].includes(response.status)) return null;
   if (!response.ok) throw new Error(response.statusText);
   const sums = {};

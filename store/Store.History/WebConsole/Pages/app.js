@@ -1,33 +1,38 @@
 import { html, render, useEffect, useState } from './libraries.js';
-import { call, logIn, logOut, userName, onSessionExpired } from './api.js';
-import { Dialog, Failure, useTask } from './parts.js';
+import { DENIED, call, connectToProxy, logIn, logOut, onSessionExpired, userName } from './api.js';
 import { Access } from './access.js';
 import { Backups } from './backups.js';
 import { Changes } from './changes.js';
-import { Compare } from './compare.js';
+import { Icon } from './icons.js';
 import { Keys } from './keys.js';
 import { Leases } from './leases.js';
 import { Overview } from './overview.js';
+import { Dialog, Failure, link } from './parts.js';
+import { useQuery } from './query.js';
+import { Restore } from './restore.js';
 import { Tenants } from './tenants.js';
+import { Usage } from './usage.js';
 
 const pages = {
   overview: ['Overview', Overview],
-  keys: ['Keys', Keys],
   changes: ['Changes', Changes],
-  compare: ['Point-in-time recovery', Compare],
+  restore: ['Restore', Restore],
+  keys: ['Keys', Keys],
+  usage: ['Usage', Usage],
   backups: ['Backups', Backups],
   leases: ['Leases', Leases],
   tenants: ['Tenants', Tenants],
   access: ['Access', Access],
 };
 
-/**
- * Parses a fragment such as "#keys//registry/" into the page and the key prefix, which makes views shareable as links.
- */
+/** Parses a fragment that `link` has built. */
 function currentRoute() {
-  const [, page, path] = /^#?(\w*)\/?(.*)$/s.exec(location.hash);
-  return { page: pages[page] ? page : 'overview', path: unescape(path) };
+  const [id, page, path, query] = /^#?(\w*)\/?([^?]*)(.*)$/s.exec(location.hash);
+  const parameters = Object.fromEntries(new URLSearchParams(query));
+  return { id, page: Object.hasOwn(pages, page) ? page : 'overview', path: unescape(path), parameters };
 }
+
+const Brand = () => html`<strong class="brand"><${Icon} name="logo" />StoreCluster</strong>`;
 
 function Login({ onDone }) {
   const [error, setError] = useState(null);
@@ -43,8 +48,7 @@ function Login({ onDone }) {
   };
   return html`
     <form class="login" onSubmit=${submit}>
-      <h1>StoreCluster</h1>
-      <p>Log in with your store credentials.</p>
+      <p class="faint">Log in with your store credentials.</p>
       <label>Username <input name="name" autocomplete="username" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <${Failure} error=${error} />
@@ -52,56 +56,61 @@ function Login({ onDone }) {
     </form>`;
 }
 
-function Theme() {
-  const [theme, setTheme] = useState(localStorage.getItem('theme') ?? '');
-  useEffect(() => {
-    document.documentElement.dataset.theme = theme;
-    localStorage.setItem('theme', theme);
-  }, [theme]);
-  return html`
-    <select aria-label="Theme" value=${theme} onChange=${event => setTheme(event.target.value)}>
-      <option value="">Theme: system</option>
-      <option value="light">Theme: light</option>
-      <option value="dark">Theme: dark</option>
-    </select>`;
+const Entrance = ({ children }) => html`<main class="card entrance"><h1><${Brand} /></h1>${children}</main>`;
+
+function applyTheme(theme = localStorage.getItem('theme') ?? '') {
+  localStorage.setItem('theme', theme);
+  document.documentElement.dataset.theme = theme;
+  dispatchEvent(new Event('themechange'));
 }
 
-function App() {
-  const [user, setUser] = useState(undefined);
-  const [{ page, path }, setRoute] = useState(currentRoute);
+const Theme = () => html`
+  <select aria-label="Theme" value=${localStorage.getItem('theme')} onChange=${event => applyTheme(event.target.value)}>
+    <option value="">System theme</option>
+    <option value="light">Light theme</option>
+    <option value="dark">Dark theme</option>
+  </select>`;
+
+function App({ proxy, firstUser }) {
+  const [user, setUser] = useState(firstUser);
+  const [{ id, page, path, parameters }, setRoute] = useState(currentRoute);
   const [expired, setExpired] = useState(null);
-  const go = (to, key = '') => (location.hash = `${to}/${escape(key)}`);
-  useEffect(() => {
-    const follow = () => setRoute(currentRoute());
-    addEventListener('hashchange', follow);
-    // A test request reveals whether authentication is required.
-    call('history/bounds').then(() => setUser(userName()), error => setUser(error.needsLogin ? null : userName()));
-    return () => removeEventListener('hashchange', follow);
-  }, []);
+  useEffect(() => addEventListener('hashchange', () => (setRoute(currentRoute()), scrollTo(0, 0))), []);
+  useEffect(() => void (document.title = `${pages[page][0]} \u00b7 StoreCluster`), [page]);
   // Log in again through a dialog, so that unsaved edits stay on the page.
-  useEffect(
-    () => onSessionExpired(user ? error => new Promise((resolve, reject) => setExpired({ resolve, reject: () => reject(error) })) : null),
-    [user],
-  );
-  const { value: mayListTenants } = useTask(async signal => user && call('tenant/list', { limit: 1 }, signal), [user]);
-  const links = Object.entries(pages).filter(([name]) => name !== 'tenants' || mayListTenants);
-  const resume = name => (setUser(name), setExpired(null), expired.resolve());
-  if (user === undefined) return null;
-  if (user === null) return html`<${Login} onDone=${setUser} />`;
+  const prompt = error => new Promise((resolve, reject) => setExpired({ resolve, reject: () => reject(error) }));
+  useEffect(() => onSessionExpired(user ? prompt : null), [user]);
+  const { value: mayListTenants } = useQuery(async signal => user && call('tenant/list', { limit: 1 }, signal), [user]);
+  if (user === null) return html`<${Entrance}><${Login} onDone=${setUser} /><//>`;
   const Page = pages[page][1];
   return html`
-    <nav class="pages" aria-label="Pages">
-      <strong>StoreCluster</strong>
-      ${links.map(([name, [title]]) => html`<a href="#${name}/" aria-current=${name === page && 'page'}>${title}</a>`)}
-      <span />
-      <${Theme} />
-      ${user && html`<button type="button" onClick=${() => (logOut(), setUser(null))}>Log out ${user}</button>`}
-    </nav>
-    <main><${Page} key=${page + path} path=${path} go=${go} user=${user} /></main>
+    <header class="sidebar">
+      <${Brand} />
+      <nav aria-label="Pages">
+        ${Object.entries(pages).filter(([name]) => name !== 'tenants' || mayListTenants).map(([name, [title]]) => html`
+          <a href=${link(name)} aria-current=${name === page && 'page'}><${Icon} name=${name} />${title}</a>`)}
+      </nav>
+      <div class="account">
+        ${proxy?.user ? html`<small>Connected as <strong>${proxy.user}</strong></small>` : user && html`
+          <button type="button" onClick=${() => (logOut(), setUser(null))}>Log out ${user}</button>`}
+        <${Theme} />
+      </div>
+    </header>
+    <main><${Page} key=${id} ...${{ path, parameters, user, proxy }} /></main>
     ${expired && html`
       <${Dialog} title="Your session has expired" onClose=${() => (setExpired(null), expired.reject())}>
-        <${Login} onDone=${resume} />
-      </${Dialog}>`}`;
+        <${Login} onDone=${name => (setUser(name), setExpired(null), expired.resolve())} />
+      <//>`}`;
 }
 
-render(html`<${App} />`, document.body);
+applyTheme();
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => applyTheme());
+const proxy = await connectToProxy();
+// A test request reveals whether the user must log in, or whether the proxy has rejected the link.
+const error = await call('history/health').then(() => null, failure => failure);
+render(
+  error?.code === DENIED
+    ? html`<${Entrance}><${Failure} error=${error} /><//>`
+    : html`<${App} proxy=${proxy} firstUser=${error?.needsLogin ? null : proxy?.user || userName()} />`,
+  document.body,
+);

@@ -1,85 +1,63 @@
-import { html, useState } from './libraries.js';
+import { html } from './libraries.js';
 import { call } from './api.js';
-import { Failure, ago, count, plural, size, time, usePolling } from './parts.js';
+import { ago, count, plural, size, time } from './format.js';
+import { isBackupLate } from './health.js';
+import { Card, Command, Failure, Heading, Notice, Table, link } from './parts.js';
+import { useQuery } from './query.js';
 
-/** The maximum age of the latest recovery point in milliseconds. It matches the threshold of the operator's alerts. */
-const MAX_LAG_MS = 300000;
+const when = event => (event ? html`${time(event.time_ms)} <small>${ago(event.time_ms)}</small>` : 'none');
 
-/** Polls the backup status from this member's agent. */
-export function useBackups() {
-  const [state, setState] = useState({});
-  usePolling(10, async signal => {
-    try {
-      setState({ value: await call('history/backups', {}, signal) });
-    } catch (error) {
-      if (!signal.aborted) setState(before => ({ value: before.value, error }));
-    }
-  });
-  return state;
-}
+const describeBackup = ({ revision, bytes, stored_bytes: stored }) =>
+  `Revision ${count(revision)}${bytes > 0 ? `, ${size(bytes)}, ${size(stored)} stored` : ''}`;
 
-const Timestamp = ({ at }) => html`${time(at)} <small>${ago(at)}</small>`;
+const describeVerification = ({ failed, problem, duration_ms: took, revision }) =>
+  failed ? html`<span class="bad">Verification failed. ${problem}</span>`
+  : `Revision ${count(revision)} was restored and verified${took > 0 ? ` in ${(took / 1000).toFixed(1)} s` : ''}`;
 
-/** Shows the recovery window. */
-export function Window({ backups }) {
-  const { recoverable_from_ms: from, recoverable_to_ms: to } = backups;
-  if (!Number(to)) return html`<span class="bad">No recovery point exists yet</span>`;
-  return html`Recoverable from ${time(from)} to <span class=${Date.now() - to > MAX_LAG_MS ? 'bad' : ''}><${Timestamp} at=${to} /></span>`;
-}
-
-function BackupRow({ title, backup }) {
+function Status({ backups }) {
+  const { recoverable_from_ms: from, recoverable_to_ms: to, unusable = [] } = backups;
+  const describeFailure = ({ problem = '', time_ms: failed }) =>
+    `${problem} ${Number(failed) < Number(to) ? '(Backups have succeeded since then.)' : ''}`;
+  const rows = [
+    ['Full backup', backups.last_full, describeBackup],
+    ['Incremental backup', backups.last_incremental, describeBackup],
+    ['Restore verification', backups.last_verification, describeVerification],
+    ['Failure', backups.last_failure, describeFailure],
+  ].map(([title, event, describe]) => [title, when(event), event && describe(event)]);
   return html`
-    <tr>
-      <th scope="row">${title}</th>
-      <td class="word">${backup ? html`<${Timestamp} at=${backup.time_ms} />` : 'none'}</td>
-      <td>${backup && html`Revision ${count(backup.revision)}${backup.bytes > 0 && `, ${size(backup.bytes)}, ${size(backup.stored_bytes)} stored`}`}</td>
-    </tr>`;
+    <${Notice} level=${isBackupLate(backups) ? 'warning' : 'ok'}>
+      <strong>${to ? `Recoverable from ${time(from)} to ${time(to)} (${ago(to)}).` : 'No recovery point exists yet.'}</strong>
+      ${' Every revision in the recovery window can be restored. Before it, only daily and weekly full backups are kept.'}
+    <//>
+    ${backups.needs_private_key && html`
+      <${Notice}>
+        The backups use public-key encryption, and the agent does not have the private key. This console can read at
+        most the last two hours. Restore older backups on a host that has the private key.
+      <//>`}
+    ${unusable.map(problem => html`<${Notice} level="critical">${problem}<//>`)}
+    <${Card} flush><${Table} title="Latest events" columns=${['Latest', 'Time', 'Details']} rows=${rows} /><//>
+    <p class="faint">
+      Retained: ${plural(backups.full_backups, 'full backup')} and ${plural(backups.incremental_backups, 'incremental backup')}
+      ${backups.location && html` at <code>${backups.location}</code>`}
+    </p>`;
 }
 
-const describeVerification = ({ failed, problem, duration_ms: durationMs, revision }) =>
-  failed ? html`<span class="bad">Verification failed. ${problem}</span>` : `Revision ${count(revision)} was restored and verified${durationMs > 0 ? ` in ${(durationMs / 1000).toFixed(1)} s` : ''}`;
-
-function BackupStatus({ backups }) {
-  const { last_verification: verification, last_failure: failure, unusable = [] } = backups;
-  const isResolved = Number(failure?.time_ms) < Number(backups.recoverable_to_ms);
-  return html`
-    <div class="sheet">
-      <p class="large"><${Window} backups=${backups} /></p>
-      <p>Every revision in the recovery window can be restored. Before that window, only daily and weekly full backups are retained. <a href="#compare/">Point-in-time recovery</a></p>
-    </div>
-    ${backups.needs_private_key && html`<p>The backups use public-key encryption and the agent does not have the private key, so this console can read at most the last two hours of backups. Restore older backups on a host that has the private key.</p>`}
-    <table>
-      <tbody>
-        <${BackupRow} title="Last full backup" backup=${backups.last_full} />
-        <${BackupRow} title="Last incremental backup" backup=${backups.last_incremental} />
-        <tr>
-          <th scope="row">Last restore verification</th>
-          <td class="word">${verification ? html`<${Timestamp} at=${verification.time_ms} />` : 'none yet'}</td>
-          <td>${verification && describeVerification(verification)}</td>
-        </tr>
-        <tr>
-          <th scope="row">Last failure</th>
-          <td class="word">${failure ? html`<${Timestamp} at=${failure.time_ms} />` : 'none'}</td>
-          <td>${failure && `${failure.problem} ${isResolved ? '(Backups have succeeded since then.)' : ''}`}</td>
-        </tr>
-        <tr>
-          <th scope="row">Retained</th>
-          <td>${plural(backups.full_backups, 'full backup')}</td>
-          <td>${plural(backups.incremental_backups, 'incremental backup')}${backups.location && html`, at <code>${backups.location}</code>`}</td>
-        </tr>
-      </tbody>
-    </table>
-    ${unusable.map(problem => html`<p class="failure">${problem}</p>`)}`;
-}
+const Unavailable = ({ reason }) => html`
+  <${Notice} level="warning">Backup status is unavailable: ${reason}.<//>
+  <${Card} title="Set up backups">
+    <p>
+      Without backups, you can restore keys only from this member's history, and the cluster cannot be recovered if its
+      disks are lost. If an agent runs on another member, open that member's console. Otherwise, start an agent:
+    </p>
+    <${Command} text="store agent --help" />
+  <//>`;
 
 export function Backups() {
-  const { value, error } = useBackups();
+  const { value, error } = useQuery(signal => call('history/backups', {}, signal), [], 10);
   return html`
-    <h1>Backups</h1>
+    <${Heading} title="Backups"><a class="button" href=${link('restore')}>Restore to a point in time</a><//>
     <${Failure} error=${error} />
-    ${value?.unavailable_reason && html`
-      <p class="failure" role="alert">Backup status is unavailable: ${value.unavailable_reason}.</p>
-      <p>If a backup agent runs on another member, open that member's console. To start an agent for this member, see <code>store agent --help</code>.</p>
-      <p>Without backups, you can restore keys only from <a href="#overview/">this member's revision history</a>, and the cluster cannot be recovered if its disks are lost.</p>`}
-    ${value && !value.unavailable_reason && html`<${BackupStatus} backups=${value} />`}`;
+    ${value?.unavailable_reason
+      ? html`<${Unavailable} reason=${value.unavailable_reason} />`
+      : value && html`<${Status} backups=${value} />`}`;
 }

@@ -1,82 +1,105 @@
-import { html, useRef, useState } from './libraries.js';
-import { call, metrics } from './api.js';
-import { Window, useBackups } from './backups.js';
-import { Deletions } from './deletions.js';
-import { Chart, Failure, count, size, time, usePolling } from './parts.js';
+import { html } from './libraries.js';
+import { call } from './api.js';
+import { notableDeletions } from './deletions.js';
+import { ago, count, duration, plural, size, time } from './format.js';
+import { Group, idOf } from './groups.js';
+import { assess, isUnreachable } from './health.js';
+import { Icon } from './icons.js';
+import { Load } from './load.js';
+import { Badge, Card, Command, Empty, Failure, Heading, Loading, Meter, Stat, Table, link } from './parts.js';
+import { useQuery } from './query.js';
+import { useReadableRange } from './ranges.js';
+import { useUndo } from './undo.js';
+import { LargestPrefixes } from './usage.js';
 
-const SECONDS = 2;
-const POINTS = 60;
+const TIMEOUT_MS = 15000;
 
-const readAll = async signal => {
-  const [members, status, alarms, bounds] = await Promise.all([
-    call('cluster/member/list', {}, signal),
-    call('maintenance/status', {}, signal),
-    call('maintenance/alarm', { action: 'GET' }, signal),
-    call('history/bounds', {}, signal),
-  ]);
-  return { members: members.members, status, alarms: alarms.alarms ?? [], bounds };
-};
-
-/** Samples the metrics and provides counter rates and gauge values for the last two minutes. */
-function useRates() {
-  const [samples, setSamples] = useState([]);
-  const isDenied = useRef(false);
-  usePolling(SECONDS, async signal => {
-    if (isDenied.current) return;
-    const sums = await metrics(signal);
-    isDenied.current = !sums;
-    setSamples(before => (sums ? [...before.slice(-POINTS), { at: performance.now(), sums }] : []));
-  });
-  const rate = (...names) =>
-    samples.slice(1).map(({ at, sums }, index) => {
-      const grown = names.reduce((sum, name) => sum + (sums[name] ?? 0) - (samples[index].sums[name] ?? 0), 0);
-      return Math.max(0, grown / ((at - samples[index].at) / 1000));
-    });
-  const level = name => samples.map(({ sums }) => sums[name] ?? 0);
-  return { rate, level, isDenied: isDenied.current };
+/** None of these requests needs a leader, so the page also works during an outage. */
+async function readCluster(signal) {
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const paths = ['cluster/member/list', 'maintenance/status', 'history/health', 'history/backups'];
+  const [{ members = [] }, status, health, backups] = await Promise.all(paths.map(path => call(path, {}, limited)));
+  return { members, status, health, backups };
 }
 
-export function Overview({ user }) {
-  const [{ value, error, since }, setState] = useState({});
-  usePolling(2 * SECONDS, async signal => {
-    try {
-      setState({ value: await readAll(signal) });
-    } catch (failure) {
-      if (!signal.aborted) setState(before => ({ value: before.value, error: failure, since: before.since ?? Date.now() }));
-    }
-  });
-  const { rate, level, isDenied } = useRates();
-  const { value: backups } = useBackups();
-  if (!value) return html`<${Failure} error=${error} />`;
-  const { members, status, alarms, bounds } = value;
-  const perSecond = number => `${Math.round(number).toLocaleString()} per second`;
+function Health({ cluster, failedAt }) {
+  const { level, title, problems } = assess(cluster, failedAt);
+  const leader = !failedAt && cluster.members.find(({ ID }) => ID === cluster.status.leader);
   return html`
-    <h1>Overview</h1>
-    ${error && html`<p class="failure" role="alert">This member has not responded since ${time(since)}. The data on this page may be stale.</p>`}
-    ${alarms.map(alarm => html`<p class="failure" role="alert">Alarm ${alarm.alarm}: ${alarm.alarm === 'NOSPACE' ? 'the storage quota is exhausted and writes are rejected. Compact the history, delete keys or raise the quota, and then run "etcdctl alarm disarm".' : 'the members have inconsistent data. Replace the member that the alarm identifies.'}</p>`)}
-    ${!isDenied && html`<div class="charts">
-      <${Chart} title="Writes" values=${rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total')} format=${perSecond} />
-      <${Chart} title="Reads" values=${rate('etcd_mvcc_range_total')} format=${perSecond} />
-      <${Chart} title="Revision" values=${level('etcd_debugging_mvcc_current_revision')} />
-      <${Chart} title="Memory" values=${level('process_resident_memory_bytes')} format=${size} />
-    </div>`}
-    <${Deletions} user=${user} />
-    <h2>Members</h2>
-    <table>
-      <thead><tr><th>Name</th><th>Role</th><th>Client URLs</th></tr></thead>
-      <tbody>
-        ${members.map(member => html`
-          <tr key=${member.ID}>
-            <td>${member.name || 'not started'}${member.ID === status.header.member_id && ' (this member)'}</td>
-            <td class="word">${member.ID === status.leader ? 'leader' : member.isLearner ? 'learner' : 'follower'}</td>
-            <td>${(member.clientURLs ?? []).join(', ')}</td>
-          </tr>`)}
-      </tbody>
-    </table>
-    <dl>
-      <dt>Data</dt><dd>${size(status.dbSizeInUse)} in use, ${size(status.dbSize)} on disk${status.dbSizeQuota > 0 ? `, quota ${size(status.dbSizeQuota)}` : ''}</dd>
-      <dt>History</dt><dd>since ${time(bounds.oldest.time_ms)} (revision ${count(bounds.oldest.revision)})</dd>
-      <dt><a href="#backups/">Backups</a></dt><dd>${backups && (backups.unavailable_reason || html`<${Window} backups=${backups} />`)}</dd>
-      <dt>Version</dt><dd>etcd ${status.version}</dd>
-    </dl>`;
+    <section class="card health ${level}" aria-label="Health">
+      <div class="verdict" role="status">
+        <${Icon} name=${level} />
+        <h2>${title}</h2>
+        ${leader && html`<span>${leader.name} leads a cluster of ${plural(cluster.members.length, 'member')}</span>`}
+      </div>
+      ${problems.map(problem => html`
+        <div class="problem">
+          <strong>${problem.title}.</strong> <span class="faint">${problem.advice}</span>
+          ${problem.command && html`<${Command} text=${problem.command} />`}
+        </div>`)}
+    </section>`;
+}
+
+function RecentDeletions({ place, fallBackIfDenied, choice, proxy }) {
+  const { value, error, reload } = useQuery(
+    signal => notableDeletions(place.fields, signal).catch(fallBackIfDenied),
+    [place],
+    5,
+  );
+  const undo = useUndo(proxy, reload);
+  return html`
+    ${undo.view}
+    <${Card} title="Recent deletions" flush action=${html`<span class="bar">${choice}<a href=${link('changes')}>All changes</a></span>`}>
+      ${value?.map(group => html`<${Group} key=${idOf(group)} ...${{ group, undo, place }} />`)}
+      ${value?.length === 0 && html`<${Empty}>No recent deletion needs to be restored.<//>`}
+      ${!value && (error ? html`<${Empty}>${error.message}<//>` : html`<${Loading} />`)}
+    <//>`;
+}
+
+function Stats({ cluster: { status, health, backups } }) {
+  const { value: bounds } = useQuery(signal => call('history/bounds', {}, signal), [], 30);
+  const { dbSizeInUse: used = 0, dbSizeQuota: quota } = status;
+  const oldest = bounds?.oldest;
+  const latest = backups.recoverable_to_ms;
+  return html`
+    <div class="stats">
+      <${Stat} title="Data" value=${size(used)}>
+        ${quota > 0 ? html`quota ${size(quota)}<${Meter} value=${used / quota} />` : `${size(status.dbSize)} on disk`}
+      <//>
+      <${Stat} title="Undo window" value=${oldest?.time_ms ? duration(Date.now() - oldest.time_ms) : '\u2013'}>
+        ${oldest && `since revision ${count(oldest.revision)}`}
+      <//>
+      <${Stat} title="Last backup" value=${latest ? ago(latest) : 'None'}>
+        <a href=${link('backups')}>${latest ? `recoverable from ${time(backups.recoverable_from_ms)}` : 'Set up backups'}</a>
+      <//>
+      <${Stat} title="StoreCluster version" value=${health.version}>compatible with etcd ${status.version}<//>
+    </div>`;
+}
+
+function Members({ cluster }) {
+  const { members, status } = cluster;
+  const roleOf = member =>
+    isUnreachable(cluster, member) ? ['critical', 'unreachable']
+    : member.ID === status.leader ? ['info', 'leader']
+    : ['', member.isLearner ? 'learner' : 'follower'];
+  const rows = members.map(member => [
+    html`${member.name || 'not started'} ${member.ID === status.header.member_id && html`<small>this member</small>`}`,
+    html`<${Badge} level=${roleOf(member)[0]}>${roleOf(member)[1]}<//>`,
+    html`<code>${member.clientURLs?.join(' ')}</code>`,
+  ]);
+  return html`
+    <${Card} title="Members" flush><${Table} title="Members" columns=${['Name', 'Role', 'Client URLs']} rows=${rows} /><//>`;
+}
+
+export function Overview({ user, proxy }) {
+  const { value: cluster, error, failedAt } = useQuery(readCluster, [], 4);
+  const readable = useReadableRange(user, '');
+  return html`
+    <${Heading} title="Overview" />
+    ${cluster ? html`<${Health} ...${{ cluster, failedAt }} />` : html`<${Failure} error=${error} />`}
+    <${RecentDeletions} ...${readable} proxy=${proxy} />
+    ${cluster && html`
+      <${Stats} cluster=${cluster} />
+      <${Load} />
+      <div class="halves"><${LargestPrefixes} place=${readable.place} /><${Members} cluster=${cluster} /></div>`}`;
 }

@@ -1,6 +1,8 @@
 import { html, useState } from './libraries.js';
 import { call } from './api.js';
-import { Failure, count, plural, size, usePolling } from './parts.js';
+import { count, plural, size } from './format.js';
+import { Badge, Card, Empty, Failure, Heading, Meter, Stat, Table } from './parts.js';
+import { useQuery } from './query.js';
 
 const SHOWN = 200;
 const PAGE_SIZE = 1000;
@@ -29,69 +31,65 @@ const byUrgency = (a, b) => isFenced(b) - isFenced(a) || fullness(b) - fullness(
 function State({ tenant }) {
   const { state = 'ACTIVE', operation } = tenant;
   return html`
-    <span class=${isFenced(tenant) ? 'bad' : ''}>${state.toLowerCase()}</span>
+    <${Badge} level=${isFenced(tenant) ? 'critical' : 'ok'}>${state.toLowerCase()}<//>
     ${isFenced(tenant) && html`<div><small>${plural(operation.changed_keys, 'key')} so far</small></div>`}
     ${operation?.failure && html`<div><small class="bad">Last operation failed: ${operation.failure}</small></div>`}`;
 }
 
-function Row({ tenant }) {
+const COLUMNS = ['Tenant', 'State', 'Quota', 'Keys', 'Leases', 'History', 'Limits per member'];
+
+function rowOf(tenant) {
   const { effective_limits: limits, users = [] } = tenant;
   const used = fullness(tenant);
-  return html`
-    <tr>
-      <td>${tenant.name}<div><small>${tenant.is_role_tenant && 'role tenant; '}users: ${users.join(', ') || 'none'}</small></div></td>
-      <td class="word"><${State} tenant=${tenant} /></td>
-      <td class="word">
-        <span class=${used > NEAR_QUOTA ? 'bad' : ''}>${size(tenant.used_bytes)} of ${limit(limits.quota_bytes, size)}</span>
-        ${limits.quota_bytes > 0 && html`<div><meter aria-label="Quota used" min="0" max="1" high=${NEAR_QUOTA} optimum="0" value=${used} /></div>`}
-      </td>
-      <td class="word">${count(tenant.keys)}</td>
-      <td class="word">${count(tenant.leases)} of ${limit(limits.max_leases)}</td>
-      <td class="word">${size(tenant.history_bytes)}</td>
-      <td class="word"><small>
-        <div>Watches: ${limit(limits.max_watches)}</div>
-        <div>Connections: ${limit(limits.max_connections)}</div>
-        <div>Writes: ${limit(limits.write_bytes_per_second, bytes => `${size(bytes)}/s`)}</div>
-      </small></td>
-    </tr>`;
+  const isNear = used > NEAR_QUOTA;
+  return [
+    html`<strong>${tenant.name}</strong>
+      <div><small>${tenant.is_role_tenant && 'role tenant; '}users: ${users.join(', ') || 'none'}</small></div>`,
+    html`<${State} tenant=${tenant} />`,
+    html`<span class=${isNear ? 'bad' : ''}>${size(tenant.used_bytes)} of ${limit(limits.quota_bytes, size)}</span>
+      ${limits.quota_bytes > 0 && html`<${Meter} value=${used} level=${isNear && 'critical'} />`}`,
+    count(tenant.keys),
+    `${count(tenant.leases)} of ${limit(limits.max_leases)}`,
+    size(tenant.history_bytes),
+    html`<small>
+      Watches: ${limit(limits.max_watches)}<br />
+      Connections: ${limit(limits.max_connections)}<br />
+      Writes: ${limit(limits.write_bytes_per_second, bytes => `${size(bytes)}/s`)}
+    </small>`,
+  ];
 }
 
 function Summary({ tenants, committed_bytes: committed = 0, cluster_quota_bytes: quota = 0 }) {
   const used = tenants.reduce((sum, tenant) => sum + Number(tenant.used_bytes ?? 0), 0);
   return html`
-    <div class="sheet">
-      <p class="large">${plural(tenants.length, 'tenant')}, ${size(used)} in use</p>
-      <p>
-        The tenants' quotas add up to ${size(committed)}.
-        ${quota > 0 && ` The cluster's quota is ${size(quota)}${committed - quota > 0 ? ', so the cluster is overcommitted' : ''}.`}
-      </p>
+    <div class="stats">
+      <${Stat} title="In use" value=${size(used)}>by ${plural(tenants.length, 'tenant')}<//>
+      <${Stat} title="Sum of quotas" value=${size(committed)}>
+        ${quota > 0 && `The cluster's quota is ${size(quota)}${committed - quota > 0 ? ', so it is overcommitted' : ''}`}
+      <//>
     </div>`;
 }
 
 /** Lists the tenants with their usage and limits. Only root may do this. */
 export function Tenants() {
-  const [{ value, error }, setState] = useState({});
+  const { value, error } = useQuery(read, [], 10);
   const [filter, setFilter] = useState('');
-  usePolling(10, async signal => {
-    try {
-      setState({ value: await read(signal) });
-    } catch (failure) {
-      if (!signal.aborted) setState(before => ({ value: before.value, error: failure }));
-    }
-  });
-  const matching = value?.tenants.filter(({ name, users = [] }) => [name, ...users].some(text => text.includes(filter))).sort(byUrgency);
+  const matches = ({ name, users = [] }) => [name, ...users].some(text => text.includes(filter));
+  const matching = value?.tenants.filter(matches).sort(byUrgency);
   return html`
-    <h1>Tenants</h1>
+    <${Heading} title="Tenants" />
     <${Failure} error=${error} />
-    ${value?.tenants.length === 0 && html`<p>No tenants exist. A tenant is an isolated keyspace with its own users and quota. To create one, run <code>store tenant create</code>.</p>`}
+    ${value?.tenants.length === 0 && html`
+      <${Card}><${Empty}>
+        No tenants exist. A tenant is an isolated keyspace with its own users and quota. To create one,
+        run <code>store tenant create</code>.
+      <//><//>`}
     ${value?.tenants.length > 0 && html`
       <${Summary} ...${value} />
       <div class="bar">
-        <input type="search" aria-label="Filter by tenant or user" placeholder="Filter by tenant or user" value=${filter} onInput=${event => setFilter(event.target.value)} />
+        <input type="search" class="wide" aria-label="Filter by tenant or user" placeholder="Filter by tenant or user"
+          value=${filter} onInput=${event => setFilter(event.target.value)} />
         ${matching.length > SHOWN && html`<small>Showing the fullest ${SHOWN} of ${count(matching.length)}</small>`}
       </div>
-      <table>
-        <thead><tr><th>Tenant</th><th>State</th><th>Quota</th><th>Keys</th><th>Leases</th><th>History</th><th>Limits per member</th></tr></thead>
-        <tbody>${matching.slice(0, SHOWN).map(tenant => html`<${Row} key=${tenant.id} tenant=${tenant} />`)}</tbody>
-      </table>`}`;
+      <${Card} flush><${Table} title="Tenants" columns=${COLUMNS} rows=${matching.slice(0, SHOWN).map(rowOf)} /><//>`}`;
 }

@@ -1,0 +1,65 @@
+import { escaped, textOfBytes } from './bytes.js';
+
+export const count = number => Number(number ?? 0).toLocaleString();
+
+export function size(bytes) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  let unit = 0;
+  for (bytes = Number(bytes ?? 0); bytes >= 1024 && unit < units.length - 1; unit++) bytes /= 1024;
+  return `${bytes.toLocaleString(undefined, { maximumFractionDigits: 1 })}\u00a0${units[unit]}`;
+}
+
+export const plural = (number, one, many = one + 's') => `${count(number)} ${Number(number) === 1 ? one : many}`;
+
+/** Formats a time so that the CLI accepts it. The date is omitted if it is today. */
+export function time(milliseconds) {
+  if (!Number(milliseconds)) return '';
+  const [day, clock] = new Date(Number(milliseconds)).toLocaleString('sv').split(' ');
+  return day === new Date().toLocaleDateString('sv') ? clock : `${day} ${clock}`;
+}
+
+const UNITS = [[120, 1, 's'], [7200, 60, 'min'], [172800, 3600, 'h'], [Infinity, 86400, 'days']];
+
+export function duration(milliseconds) {
+  const seconds = Math.max(0, Math.round(milliseconds / 1000));
+  const [, length, unit] = UNITS.find(([most]) => seconds < most);
+  return `${Math.floor(seconds / length)}\u00a0${unit}`;
+}
+
+export const ago = milliseconds => `${duration(Date.now() - milliseconds)}\u00a0ago`;
+
+const BINARY_SHOWN = 4000;
+
+/** Detects numbers that JSON.parse would round. */
+const hasLongNumber = json => /(^|[[{,:\s])-?\d[\d.]{15,}/.test(json);
+
+/**
+ * Formats a value for display. JSON is indented, text is unchanged, and binary data is escaped and truncated. Only a
+ * value that can be edited has the `raw` property.
+ */
+export function readable(base64) {
+  const bytes = atob(base64 ?? '');
+  const text = textOfBytes(bytes);
+  if (bytes.startsWith('k8s:enc:')) return { text: `Encrypted by the Kubernetes API server, ${size(bytes.length)}` };
+  if (text === null || text.includes('\0')) {
+    const rest = bytes.length - BINARY_SHOWN;
+    return { text: escaped(bytes.slice(0, BINARY_SHOWN)) + (rest > 0 ? `\n... and ${plural(rest, 'more byte')}` : '') };
+  }
+  try {
+    if (/^\s*[{[]/.test(text) && !hasLongNumber(text))
+      return { text: JSON.stringify(JSON.parse(text), null, 2), raw: text };
+  } catch {
+    // The value is not valid JSON, so it is shown as text.
+  }
+  return { text, raw: text };
+}
+
+/** Joins the nonzero counts of [count, label] pairs, as in "2 created, 1 deleted". */
+export const tally = (...parts) =>
+  parts.filter(([number]) => number > 0).map(([number, label]) => `${count(number)} ${label}`).join(', ');
+
+/** Quotes one shell argument. The name of a Role may contain spaces, $(...) and terminal control characters. */
+export const shellQuote = bytes =>
+  /^[\w./:@%+=,-]+$/.test(bytes) ? bytes
+  : /^[\x20-\x7e]+$/.test(bytes) ? `'${bytes.replaceAll("'", String.raw`'\''`)}'`
+  : `$'${escaped(bytes.replace(/[\\']/g, String.raw`\$&`))}'`;

@@ -1,0 +1,103 @@
+// Shows groups of related changes, such as the deletion of a namespace.
+import { html } from './libraries.js';
+import { range, shown } from './bytes.js';
+import { ChangeBadge, KeyDiff } from './change.js';
+import { ago, count, plural, tally, time } from './format.js';
+import { Icon } from './icons.js';
+import { Badge, Disclosure } from './parts.js';
+
+const KINDS_SHOWN = 5;
+
+export const total = ({ created = 0, changed = 0, deleted = 0 }) => Number(created) + Number(changed) + Number(deleted);
+
+export const isNamespaceDeletion = ({ type }) => type === 'NAMESPACE_DELETION';
+
+const isDeletion = group => isNamespaceDeletion(group) || group.type === 'DELETIONS';
+
+const prefixOf = group => atob(group.prefix ?? '');
+
+export const idOf = group => [group.type, group.prefix, group.namespace, group.restore_revision].join();
+
+/** Returns the kind of change that all keys of a group have in common, or "changed". */
+const verbOf = ({ counts }) => ['created', 'deleted'].find(verb => Number(counts[verb]) === total(counts)) ?? 'changed';
+
+export function titleOf(group) {
+  const { kubernetes, namespace, counts, members = [], resources = [], truncated } = group;
+  if (isNamespaceDeletion(group)) return `Namespace ${namespace} ${group.terminating ? 'is being ' : ''}deleted`;
+  if (group.type === 'HEARTBEATS') return `Heartbeats${namespace ? ` in ${namespace}` : ''}`;
+  const subject = total(counts) > 1 || members.length === 0
+    ? `${truncated ? 'At least ' : ''}${plural(total(counts), kubernetes ? 'object' : 'key')}`
+    : kubernetes ? `${resources[0].kind || resources[0].resource} ${members[0].name}` : shown(atob(members[0].key));
+  const place = kubernetes ? namespace && ` in ${namespace}` : total(counts) > 1 && group.prefix && ` in ${shown(prefixOf(group))}`;
+  return `${subject} ${verbOf(group)}${place || ''}`;
+}
+
+function detailsOf(group) {
+  const { counts, resources = [], restore_revision: before, last_revision: last } = group;
+  const kinds = resources.slice(0, KINDS_SHOWN).map(one => `${count(total(one.counts))} ${one.kind || one.resource}`);
+  if (resources.length > KINDS_SHOWN) kinds.push(plural(resources.length - KINDS_SHOWN, 'other kind'));
+  const isMixed = verbOf(group) === 'changed' && Number(counts.changed) !== total(counts);
+  return [
+    isNamespaceDeletion(group)
+      ? `${group.truncated ? 'At least ' : ''}${plural(counts.deleted, 'object')}`
+      : isMixed && tally([counts.created, 'created'], [counts.changed, 'changed'], [counts.deleted, 'deleted']),
+    total(counts) > 1 && kinds.join(', '),
+  ].filter(part => part).join(' \u00b7 ') || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
+}
+
+function restoreObjects(group, undo) {
+  const { prefix, namespace, members = [], counts, restore_revision: revision } = group;
+  const isWhole = isNamespaceDeletion(group) || members.length < total(counts);
+  const keys = isWhole ? undefined : members.map(({ key }) => key);
+  const title = isNamespaceDeletion(group) ? `Restore namespace ${namespace}` : 'Restore deleted objects';
+  undo.restoreObjects(title, { prefix, namespace, keys, revision, only_deleted: true });
+}
+
+function restoreKeys(group, undo, place) {
+  const prefix = prefixOf(group);
+  // The common directory can be wider than the range that the user may read.
+  const fields = total(group.counts) === 1 ? { key: group.members[0].key }
+    : prefix.startsWith(place.name) ? range(prefix) : place.fields;
+  undo.restoreKeys('Restore deleted keys', { ...fields, to: { revision: group.restore_revision }, only_deleted: true });
+}
+
+function Action({ group, undo, place }) {
+  if (group.restorable > 0 && isDeletion(group))
+    return html`
+      <button type="button" class=${isNamespaceDeletion(group) ? 'main' : ''}
+        onClick=${() => (group.kubernetes ? restoreObjects : restoreKeys)(group, undo, place)}>
+        Restore
+      </button>`;
+  return isNamespaceDeletion(group) && !group.terminating && html`<${Badge} level="ok">exists again<//>`;
+}
+
+function Members({ group, undo }) {
+  const { members = [], resources = [], kubernetes, restore_revision: from, last_revision: to } = group;
+  const kinds = Object.fromEntries(resources.map(({ resource, kind }) => [resource, kind || resource]));
+  const isRestorable = group.type !== 'HEARTBEATS' && !isNamespaceDeletion(group);
+  const row = member => html`
+    <${Disclosure} key=${member.key} kind="change" isOpen=${members.length === 1}
+      action=${isRestorable && undo.button({ ...member, kubernetes }, from)} summary=${html`
+        <${ChangeBadge} kind=${member.kind ?? 'CHANGED'} />
+        ${kubernetes && html`<span class="kind">${kinds[member.resource] ?? member.resource}</span>`}
+        <code>${member.name ?? shown(atob(member.key))}</code>`}>
+      <${KeyDiff} name=${member.key} from=${from} to=${member.revision ?? to} />
+    <//>`;
+  const hidden = total(group.counts) - members.length;
+  return html`
+    <div class="list">${members.map(row)}</div>
+    ${hidden > 0 && html`<p class="faint">And ${count(hidden)} more. Filter by prefix to see them.</p>`}`;
+}
+
+export function Group({ group, undo, place }) {
+  const icon = group.type === 'HEARTBEATS' ? 'overview' : isDeletion(group) ? 'deleted' : verbOf(group);
+  const summary = html`
+    <span class="avatar ${isDeletion(group) ? 'critical' : ''}"><${Icon} name=${icon} /></span>
+    <span class="text"><strong>${titleOf(group)}</strong><small>${detailsOf(group)}</small></span>
+    <span class="when">${time(group.first_time_ms)}<small>${ago(group.first_time_ms)}</small></span>`;
+  return html`
+    <${Disclosure} kind="group" summary=${summary}
+      action=${html`<span class="action"><${Action} ...${{ group, undo, place }} /></span>`}>
+      <${Members} group=${group} undo=${undo} />
+    <//>`;
+}

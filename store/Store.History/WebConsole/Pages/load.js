@@ -1,0 +1,45 @@
+import { html } from './libraries.js';
+import { metrics } from './api.js';
+import { LineChart, STEPS } from './chart.js';
+import { size } from './format.js';
+import { useQuery } from './query.js';
+
+const SECONDS = 2;
+const SPAN_MS = 120000;
+const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
+
+/** The samples outlive the page, so that the charts continue after a visit to another page. */
+let recent = [];
+
+async function sample(signal) {
+  const sums = await metrics(signal);
+  const at = Date.now();
+  recent = sums ? [...recent.filter(old => old.at > at - SPAN_MS), { at, sums }] : [];
+  return recent;
+}
+
+const rounded = number => number.toLocaleString(undefined, { maximumFractionDigits: number < 10 ? 1 : 0 });
+
+/** Charts the member's load over the last two minutes, if the user may read its metrics. */
+export function Load() {
+  const { value: samples = [] } = useQuery(sample, [], SECONDS);
+  if (samples.length === 0) return null;
+  const increase = (at, name) => Math.max(0, (samples[at].sums[name] ?? 0) - (samples[at - 1].sums[name] ?? 0));
+  const between = compute => samples.map((_, at) => (at === 0 ? null : compute(at)));
+  const rate = (...names) =>
+    between(at => (1000 * names.reduce((sum, name) => sum + increase(at, name), 0)) / (samples[at].at - samples[at - 1].at));
+  const latency = between(at => (1000 * increase(at, `${FSYNC}_sum`)) / (increase(at, `${FSYNC}_count`) || 1));
+  const memory = samples.map(({ sums }) => sums.process_resident_memory_bytes ?? null);
+  const shared = { times: samples.map(({ at }) => at), spanMs: SPAN_MS };
+  return html`
+    <div class="charts">
+      <${LineChart} title="Requests" ...${shared} format=${value => `${rounded(value)}/s`} series=${[
+        { label: 'Writes', tone: 'main', values: rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total') },
+        { label: 'Reads', tone: 'second', values: rate('etcd_mvcc_range_total') },
+      ]} />
+      <${LineChart} title="Disk latency" ...${shared} format=${value => `${rounded(value)} ms`}
+        series=${[{ label: 'Mean fsync', tone: 'main', values: latency }]} />
+      <${LineChart} title="Memory" ...${shared} format=${size} steps=${STEPS.bytes}
+        series=${[{ label: 'Resident', tone: 'main', values: memory }]} />
+    </div>`;
+}

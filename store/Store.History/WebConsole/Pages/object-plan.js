@@ -1,0 +1,129 @@
+// Restores Kubernetes objects through the API server. Writing their keys would bypass admission and the controllers,
+// and a member has no Kubernetes credentials, so only the local proxy can do this.
+import { html, useState } from './libraries.js';
+import { call, stream } from './api.js';
+import { Diff } from './diff.js';
+import { count, plural, shellQuote, tally } from './format.js';
+import { Badge, Command, Disclosure, Empty, Failure, Loading, Notice } from './parts.js';
+import { useQuery } from './query.js';
+
+const SHOWN = 300;
+const LEVELS = { create: 'info', update: 'warning', created: 'ok', updated: 'ok', failed: 'critical' };
+
+/** Returns the command lines that perform the same restore. */
+function commandOf({ prefix, namespace, keys, revision, only_deleted: onlyDeleted }) {
+  const places = keys && (!namespace || keys.length === 1)
+    ? keys.map(key => shellQuote(atob(key)))
+    : [shellQuote(atob(prefix)) + (namespace ? ` --namespace ${shellQuote(namespace)}` : '')];
+  return places.map(place => `store restore ${place} --to ${revision}${onlyDeleted ? ' --only-deleted' : ''}`).join('\n');
+}
+
+const Instructions = ({ scope, proxy, onClose }) => html`
+  ${proxy?.kubernetes_problem && html`<${Notice} level="warning">${proxy.kubernetes_problem}<//>`}
+  <p>
+    Kubernetes objects are restored through the API server. Run this command on a control plane node, or on any host
+    with credentials for both the store and Kubernetes. It shows its plan and prompts for confirmation.
+  </p>
+  <${Command} text=${commandOf(scope)} />
+  <p class="faint">To review and apply restores on this page instead, open it with <code>store console</code>.</p>
+  ${onClose && html`<div class="actions"><button type="button" onClick=${onClose}>Close</button></div>`}`;
+
+function ObjectRow({ object, result, isOpen }) {
+  const { kind, namespace, name, before, after, action } = object;
+  const [state, note] = [result?.outcome ?? action, result?.message || object.note];
+  const summary = html`
+    <${Badge} level=${LEVELS[state]}>${state}<//>
+    <span class="kind">${kind}</span>
+    <code>${name}</code>
+    ${note && html`<small class=${state === 'failed' ? 'note bad' : 'note'}>${note}</small>`}`;
+  return html`
+    <${Disclosure} kind="change" summary=${summary} isOpen=${isOpen}>
+      ${namespace && html`<p class="faint">In namespace ${namespace}</p>`}
+      ${after ? html`<${Diff} before=${before || undefined} after=${after} />` : html`<p class="faint">${note}</p>`}
+    <//>`;
+}
+
+function Outcome({ run }) {
+  const { restored = 0, failed = 0 } = run.totals ?? {};
+  if (run.error)
+    return html`
+      <${Failure} error=${run.error} />
+      <p>The restore is incomplete. Plan it again to restore the remaining objects.</p>`;
+  return failed > 0
+    ? html`
+      <${Notice} level="critical">
+        <strong>${plural(failed, 'object')} could not be restored</strong> and ${count(restored)} succeeded. Fix the
+        causes below, and plan the restore again.
+      <//>`
+    : html`
+      <${Notice} level="ok">
+        <strong>Restored ${plural(restored, 'object')}.</strong> Controllers now recreate their pods and other
+        dependent objects.
+      <//>`;
+}
+
+/** Applies a plan, and calls `report` with the results so far. */
+async function apply(plan, report) {
+  const results = new Map();
+  report({ plan, results });
+  try {
+    let totals;
+    for await (const result of stream('/local/restore/apply', { plan })) {
+      if (result.done) totals = result;
+      else report({ plan, results: results.set(result.key, result) });
+    }
+    if (!totals) throw new Error('the connection was closed');
+    report({ plan, results, totals, isOver: true });
+  } catch (error) {
+    report({ plan, results, error, isOver: true });
+  }
+}
+
+function Plan({ scope, proxy, onDone, onClose }) {
+  const { value, error, busy, reload } = useQuery(signal => call('/local/restore/plan', scope, signal), []);
+  const [run, setRun] = useState(null);
+  const { objects = [], warnings = [] } = (!busy && value) || {};
+  const { skip = [], create = [], update = [] } = Object.groupBy(objects, ({ action }) => action);
+  const written = objects.filter(({ action }) => action !== 'skip');
+  const hasFailed = ({ key }) => run?.results.get(key)?.outcome === 'failed';
+  const rows = list => html`
+    ${list.toSorted((a, b) => hasFailed(b) - hasFailed(a)).slice(0, SHOWN).map(object => html`
+      <${ObjectRow} key=${object.key} object=${object} result=${run?.results.get(object.key)}
+        isOpen=${objects.length === 1} />`)}
+    ${list.length > SHOWN && html`<${Empty}>And ${count(list.length - SHOWN)} more.<//>`}`;
+  const finished = written.filter(({ key }) => run?.results.has(key)).length;
+  const canRetry = error || run?.error || run?.totals?.failed > 0;
+  return html`
+    <${Failure} error=${error} />
+    ${busy && html`<${Loading}>Computing the plan<//>`}
+    ${!busy && value && !run && html`
+      <p>
+        <strong>${tally([create.length, 'to create'], [update.length, 'to update']) || 'Nothing to restore'}</strong>
+        ${` as of revision ${count(value.revision)}. Nothing is deleted. Expand an object to see its diff.`}
+      </p>`}
+    ${run && !run.isOver && html`
+      <p role="status">Restoring: ${count(finished)} of ${plural(written.length, 'object')}</p>
+      <progress aria-label="Restored objects" max=${written.length} value=${finished} />`}
+    ${run?.isOver && html`<${Outcome} run=${run} />`}
+    ${warnings.map(warning => html`<${Notice} level="warning">${warning}<//>`)}
+    <div class="list">
+      ${rows(written)}
+      ${skip.length > 0 && html`
+        <${Disclosure} kind="change" isOpen=${written.length === 0} summary=${`${plural(skip.length, 'object')} skipped`}>
+          <div class="list">${rows(skip)}</div>
+        <//>`}
+    </div>
+    <div class="actions">
+      <small>Cluster: <strong>${proxy.kubernetes.context}</strong> (${proxy.kubernetes.server})</small>
+      ${onClose && html`<button type="button" onClick=${onClose}>${run ? 'Close' : 'Cancel'}</button>`}
+      ${canRetry && html`<button type="button" class="main" onClick=${() => (setRun(null), reload())}>Plan again</button>`}
+      ${!run && written.length > 0 && html`
+        <button type="button" class="main" onClick=${() => apply(value.plan, setRun).then(onDone)}>
+          Restore ${plural(written.length, 'object')}
+        </button>`}
+    </div>`;
+}
+
+/** Shows the plan for a scope, which is a request of /local/restore/plan. Without a proxy, it shows the command. */
+export const ObjectPlan = props =>
+  html`<${props.proxy?.kubernetes ? Plan : Instructions} key=${JSON.stringify(props.scope)} ...${props} />`;

@@ -1,0 +1,40 @@
+import { html, useState } from './libraries.js';
+import { DENIED, StoreError, permittedRanges } from './api.js';
+import { describeRange, keyOfText, range } from './bytes.js';
+
+/** Returns the ranges that a user may read, in key order and without duplicates from multiple roles. */
+async function readableBy(user) {
+  const places = new Map();
+  for await (const { key: name, permission } of permittedRanges(user)) {
+    const { permType, ...fields } = permission;
+    const title = describeRange(permission);
+    if (permType !== 'WRITE') places.set(title, { title, name, fields: { key: btoa('\0'), ...fields } });
+  }
+  return [...places.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Tracks the key range of a page, which defaults to all keys with the page's path as their prefix. A user who cannot
+ * read that whole range sees the first readable range within it, and can select another.
+ */
+export function useReadableRange(user, path) {
+  const below = name => ({ name, fields: range(name) });
+  const [place, setPlace] = useState(() => below(path));
+  const [own, setOwn] = useState([]);
+  const fallBackIfDenied = async error => {
+    if (error.code !== DENIED || own.includes(place) || !user) throw error;
+    const readable = await readableBy(user);
+    const first = readable.find(({ name }) => name.startsWith(place.name));
+    setOwn(readable);
+    if (first) return setPlace(first);
+    const detail = readable.length ? 'all of these keys. Select a range that you can read.' : 'any keys.';
+    throw new StoreError(DENIED, `You do not have permission to read ${detail}`);
+  };
+  const choice = own.length > 0 && html`
+    <select aria-label="Readable ranges" value=${own.indexOf(place)}
+      onChange=${event => setPlace(own[event.target.value])}>
+      <option value="-1" disabled>Select a range</option>
+      ${own.map(({ title }, at) => html`<option value=${at}>${title}</option>`)}
+    </select>`;
+  return { place, setPrefix: text => setPlace(below(keyOfText(text))), fallBackIfDenied, choice };
+}

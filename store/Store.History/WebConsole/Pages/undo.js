@@ -1,0 +1,44 @@
+import { html, useState } from './libraries.js';
+import { shown } from './bytes.js';
+import { KeyPlanDialog, Written } from './key-plan.js';
+import { ObjectPlan } from './object-plan.js';
+import { Dialog } from './parts.js';
+
+/** The label of the button that reverses one kind of change. */
+const UNDO_LABELS = { CREATED: 'Delete key', CHANGED: 'Restore old value', DELETED: 'Restore key' };
+
+/** Provides a page with the restore dialogs. The page must render `view`, and reloads its data in `onChanged`. */
+export function useUndo(proxy, onChanged) {
+  const [dialog, setDialog] = useState(null);
+  const [written, setWritten] = useState(null);
+  const close = () => setDialog(null);
+  const revert = (revisions, below) => {
+    const title = `Undo revision${revisions.length > 1 ? 's' : ''} ${revisions.join(', ')}`;
+    setDialog({ title, path: 'history/revert', requests: revisions.map(revision => ({ revision })), below });
+  };
+  const restoreKeys = (title, request) => setDialog({ title, path: 'history/restore', requests: [request] });
+  const restoreObjects = (title, scope) => setDialog({ title, scope });
+
+  /** Returns the button that restores one key to a revision. An object that was created is deleted with kubectl. */
+  const button = ({ key, kind, kubernetes }, revision, style = 'quiet') => {
+    if (kubernetes && kind === 'CREATED') return null;
+    const label = kubernetes ? 'Restore object' : UNDO_LABELS[kind];
+    const title = `${label}: ${shown(atob(key))}`;
+    const open = kubernetes
+      ? () => restoreObjects(title, { keys: [key], revision })
+      : () => restoreKeys(title, { key, to: { revision }, delete_new: true });
+    return html`<button type="button" class=${style} onClick=${open}>${label}</button>`;
+  };
+
+  const view = html`<div>
+    ${written && html`<${Written} revisions=${written} onUndo=${() => revert(written)} />`}
+    ${dialog?.requests && html`
+      <${KeyPlanDialog} ...${dialog} key=${dialog.title} onRevert=${revision => revert([revision])} onClose=${close}
+        onDone=${revisions => (setWritten(revisions), onChanged())} />`}
+    ${dialog?.scope && html`
+      <${Dialog} title=${dialog.title} onClose=${close}>
+        <${ObjectPlan} scope=${dialog.scope} proxy=${proxy} onDone=${onChanged} onClose=${close} />
+      <//>`}
+  </div>`;
+  return { revert, restoreKeys, restoreObjects, button, setWritten, view };
+}
