@@ -5,10 +5,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>
-/// Tests the web console in a real browser. The scenarios are in visit.js and tenants.js, which save a screenshot of
-/// every page in out/console.
-/// </summary>
+/// <summary>Tests the web console in a real browser. KubernetesUndoTests runs the story in kubernetes.js.</summary>
 public sealed class ConsoleTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -16,7 +13,6 @@ public sealed class ConsoleTests
     [Fact]
     public async Task Users_can_log_in_edit_keys_and_undo_deletions_and_cross_site_requests_are_rejected()
     {
-        var directory = await NodeProgram.InstallAsync("Console", Token);
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
         var kv = new KV.KVClient(member.Channel);
@@ -27,23 +23,12 @@ public sealed class ConsoleTests
             );
         await EnableAuthAsync(new(member.Channel));
         using var agent = new BackupAgent(member.ClientUrl);
-        var visit = await Shell.RunAsync(
-            "node",
-            [Path.Combine(directory, "visit.js"), member.ClientUrl, directory],
-            null,
-            TimeSpan.FromMinutes(15),
-            cancellationToken: Token
-        );
-        Assert.True(
-            visit.ExitCode == 0 && visit.Output.EndsWith("all checks passed\n", StringComparison.Ordinal),
-            visit.ToString()
-        );
+        await BrowserStory.RunAsync("visit.js", member.ClientUrl);
     }
 
     [Fact]
     public async Task Root_sees_all_tenants_and_a_tenants_user_sees_only_its_own_data()
     {
-        var directory = await NodeProgram.InstallAsync("Console", Token);
         await using var cluster = await TenantCluster.StartAsync(1, tls: false, Token);
         foreach (var (name, bytes) in new[] { ("blog", 20_000), ("shop", 90_000) })
         {
@@ -52,8 +37,30 @@ public sealed class ConsoleTests
             await tenant.Leases.LeaseGrantAsync(new() { TTL = 3_600 }, cancellationToken: Token);
         }
         await cluster.CreateRoleTenantAsync("kamaji");
-        string[] arguments = [Path.Combine(directory, "tenants.js"), cluster.Members[0].ClientUrl, directory];
-        (await Shell.RunAsync("node", arguments, null, TimeSpan.FromMinutes(10), cancellationToken: Token)).Succeeded();
+        await BrowserStory.RunAsync("tenants.js", cluster.Members[0].ClientUrl);
+    }
+
+    [Fact]
+    public async Task The_bundled_libraries_match_the_lock_file()
+    {
+        var directory = Directory.CreateTempSubdirectory("console-libraries-");
+        try
+        {
+            var script = Path.Combine(Binaries.RepositoryRoot, ".ci/console-libraries");
+            var limit = TimeSpan.FromMinutes(3);
+            (await Shell.RunAsync(script, [directory.FullName], null, limit, cancellationToken: Token)).Succeeded();
+            var pages = Path.Combine(Binaries.RepositoryRoot, "store/Store.History/WebConsole/Pages");
+            foreach (var name in new[] { "libraries.js", "libraries.css", "licenses.txt" })
+                Assert.True(
+                    await File.ReadAllTextAsync(Path.Combine(directory.FullName, name), Token)
+                        == await File.ReadAllTextAsync(Path.Combine(pages, name), Token),
+                    $"{name} is out of date; run 'make console-libraries'"
+                );
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
     }
 
     /// <summary>Runs a backup agent for the member for the duration of the test.</summary>

@@ -48,9 +48,12 @@ function detailsOf(group) {
 function restoreObjects(group, undo) {
   const { prefix, namespace, members = [], counts, restore_revision: revision } = group;
   const isWhole = isNamespaceDeletion(group) || members.length < total(counts);
-  const keys = isWhole ? undefined : members.map(({ key }) => key);
+  const selection = !isWhole && {
+    keys: members.map(({ key }) => key),
+    names: members.map(({ resource, name }) => `${resource}/${name}`),
+  };
   const title = isNamespaceDeletion(group) ? `Restore namespace ${namespace}` : 'Restore deleted objects';
-  undo.restoreObjects(title, { prefix, namespace, keys, revision, only_deleted: true });
+  undo.restoreObjects(title, { prefix, namespace, ...selection, revision, only_deleted: true });
 }
 
 function restoreKeys(group, undo, place) {

@@ -2,6 +2,7 @@
 // and a member has no Kubernetes credentials, so only the local proxy can do this.
 import { html, useState } from './libraries.js';
 import { call, stream } from './api.js';
+import { bytesOfText } from './bytes.js';
 import { Diff } from './diff.js';
 import { count, plural, shellQuote, tally } from './format.js';
 import { Badge, Command, Disclosure, Empty, Failure, Loading, Notice } from './parts.js';
@@ -10,12 +11,16 @@ import { useQuery } from './query.js';
 const SHOWN = 300;
 const LEVELS = { create: 'info', update: 'warning', created: 'ok', updated: 'ok', failed: 'critical' };
 
-/** Returns the command lines that perform the same restore. */
-function commandOf({ prefix, namespace, keys, revision, only_deleted: onlyDeleted }) {
-  const places = keys && (!namespace || keys.length === 1)
-    ? keys.map(key => shellQuote(atob(key)))
-    : [shellQuote(atob(prefix)) + (namespace ? ` --namespace ${shellQuote(namespace)}` : '')];
-  return places.map(place => `store restore ${place} --to ${revision}${onlyDeleted ? ' --only-deleted' : ''}`).join('\n');
+/** Returns the command line that performs the same restore. */
+function commandOf({ prefix, namespace, keys, names = [], revision, only_deleted: onlyDeleted }) {
+  const words = [
+    atob(prefix ?? keys[0]),
+    namespace && ['--namespace', namespace],
+    names.map(name => ['--resource', bytesOfText(name)]),
+    ['--to', revision],
+    onlyDeleted && '--only-deleted',
+  ];
+  return `store restore ${words.flat(2).filter(word => word).map(shellQuote).join(' ')}`;
 }
 
 const Instructions = ({ scope, proxy, onClose }) => html`
@@ -79,8 +84,8 @@ async function apply(plan, report) {
   }
 }
 
-function Plan({ scope, proxy, onDone, onClose }) {
-  const { value, error, busy, reload } = useQuery(signal => call('/local/restore/plan', scope, signal), []);
+function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
+  const { value, error, busy, reload } = useQuery(signal => call('/local/restore/plan', request, signal), []);
   const [run, setRun] = useState(null);
   const { objects = [], warnings = [] } = (!busy && value) || {};
   const { skip = [], create = [], update = [] } = Object.groupBy(objects, ({ action }) => action);
@@ -124,6 +129,9 @@ function Plan({ scope, proxy, onDone, onClose }) {
     </div>`;
 }
 
-/** Shows the plan for a scope, which is a request of /local/restore/plan. Without a proxy, it shows the command. */
+/**
+ * Shows the plan for a scope, or the equivalent command if there is no proxy. A scope is a request of
+ * /local/restore/plan. If it has a prefix and keys, `names` lists the same objects as TYPE/NAME.
+ */
 export const ObjectPlan = props =>
   html`<${props.proxy?.kubernetes ? Plan : Instructions} key=${JSON.stringify(props.scope)} ...${props} />`;

@@ -1,0 +1,107 @@
+// Runs a story in a real browser. Every story fails on script errors and CSP violations.
+// The arguments of a story are the URL of the store and the directory for screenshots.
+'use strict';
+const assert = require('node:assert');
+const path = require('node:path');
+const axe = require('axe-core');
+const puppeteer = require('puppeteer-core');
+
+const [store, screenshots] = process.argv.slice(2);
+const DESKTOP = { width: 1280, height: 900 };
+const LAYOUTS = [
+  ['phone', 'light', { width: 375, height: 800 }],
+  ['dark', 'dark', DESKTOP],
+  ['light', 'light', DESKTOP],
+];
+
+const base64 = text => Buffer.from(text).toString('base64');
+
+async function post(method, body, token) {
+  const headers = token ? { Authorization: token } : {};
+  return (await fetch(`${store}/v3/${method}`, { method: 'POST', headers, body: JSON.stringify(body) })).json();
+}
+
+/** Checks the current view with axe in both color schemes and at phone width, and saves a screenshot of each. */
+async function audit(page, name) {
+  await page.waitForFunction(() => !document.querySelector('.loading'));
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
+  for (const [layout, scheme, viewport] of LAYOUTS) {
+    await page.setViewport(viewport);
+    await page.emulateMediaFeatures([{ name: 'prefers-color-scheme', value: scheme }]);
+    // The schemes differ only in their colors.
+    const options = { resultTypes: ['violations'], ...(scheme === 'dark' && { runOnly: ['color-contrast'] }) };
+    const { violations } = await page.evaluate(given => window.axe.run(given), options);
+    await page.screenshot({ path: path.join(screenshots, `${name}-${layout}.png`) });
+    const found = violations.flatMap(({ id, nodes }) => nodes.map(node => `${id}: ${node.html} ${node.failureSummary}`));
+    assert.deepEqual(found, [], `accessibility of ${name} (${layout})`);
+    const width = await page.evaluate(() => document.documentElement.scrollWidth);
+    assert.ok(width <= viewport.width, `${name} (${layout}) is ${width} pixels wide`);
+  }
+}
+
+/** Finds an enabled button or link by its text or its first words. Runs in the browser. */
+function findControl(name, within) {
+  const controls = [...(document.querySelector('dialog') ?? document).querySelectorAll(`${within} :is(button:enabled, a)`)];
+  const textOf = control => control.innerText.replace(/\s+/g, ' ').trim();
+  return controls.find(one => textOf(one) === name) ?? controls.find(one => textOf(one).startsWith(`${name} `));
+}
+
+function actionsOf(page) {
+  const text = () => page.evaluate(() => document.body.innerText);
+  const click = async (name, within = '') => (await page.waitForFunction(findControl, { polling: 100 }, name, within)).click();
+  const field = name => page.locator(`[aria-label="${name}"]`);
+  return {
+    page,
+    text,
+    click,
+    field,
+    audit: name => audit(page, name),
+    shows: wanted => page.waitForFunction(part => document.body.innerText.includes(part), { polling: 100 }, wanted),
+    hides: unwanted => page.waitForFunction(part => !document.body.innerText.includes(part), { polling: 100 }, unwanted),
+    gone: selector => page.waitForSelector(selector, { hidden: true }),
+    toggle: label => page.locator(`label::-p-text(${label})`).click(),
+    async enter(name, value) {
+      await field(name).fill(String(value));
+      await page.keyboard.press('Enter');
+    },
+    /** Navigates to a fragment, and waits until the previous page is gone. */
+    async go(place) {
+      await page.evaluate(async to => {
+        if (location.hash === `#${to}`) return;
+        const heading = document.querySelector('h1');
+        location.hash = to;
+        while (heading.isConnected) await new Promise(next => setTimeout(next, 10));
+      }, place);
+    },
+    async logIn(name, password) {
+      await page.goto(`${store}/console/`);
+      await page.locator('input[name=name]').fill(name);
+      await page.locator('input[name=password]').fill(password);
+      await click('Log in');
+    },
+  };
+}
+
+async function run(story) {
+  const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium';
+  const browser = await puppeteer.launch({ timeout: 180000, protocolTimeout: 300000, executablePath, args: ['--no-sandbox'] });
+  const [page] = await browser.pages();
+  const errors = [];
+  page.on('pageerror', error => errors.push(String(error)));
+  page.on('console', message => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
+  page.on('dialog', dialog => dialog.accept());
+  page.setDefaultTimeout(Number(process.env.BROWSER_TIMEOUT_MS ?? 120000));
+  await page.setViewport(DESKTOP);
+  try {
+    await story(actionsOf(page));
+    assert.deepEqual(errors, []);
+  } catch (error) {
+    console.error(error, errors, await page.evaluate(() => document.body.innerText));
+    await page.screenshot({ path: path.join(screenshots, 'failed.png') });
+    process.exitCode = 1;
+  } finally {
+    await browser.close();
+  }
+}
+
+module.exports = { base64, post, run, store };
