@@ -278,11 +278,11 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   const large = { key: base64('/large/'), range_end: base64('/large0') };
   const countLarge = async () => Number((await post('kv/range', { ...large, count_only: true }, token)).count ?? 0);
   for (let i = 0; i < 20; i++) await post('kv/put', { key: base64(`/large/${i}`), value: base64('x'.repeat(1e5)) }, token);
-  const { header: gone } = await post('kv/deleterange', large, token);
-  while (Number((await post('history/backups', {}, token)).recoverable_revision) < gone.revision) await new Promise(next => setTimeout(next, 100));
-  await post('kv/compaction', { revision: gone.revision, physical: true }, token);
+  const { header: removal } = await post('kv/deleterange', large, token);
+  while (Number((await post('history/backups', {}, token)).recoverable_revision) < removal.revision) await new Promise(next => setTimeout(next, 100));
+  await post('kv/compaction', { revision: removal.revision, physical: true }, token);
   await go('restore//large/');
-  await since(gone.revision - 1);
+  await since(removal.revision - 1);
   await click('Restore deleted keys');
   await shows('restore 20');
   await click('Apply changes');

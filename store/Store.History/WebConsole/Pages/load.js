@@ -6,6 +6,7 @@ import { useQuery } from './query.js';
 
 const SECONDS = 2;
 const SPAN_MS = 120000;
+const MIN_SPAN_MS = 20000;
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
 
 /** The samples outlive the page, so that the charts continue after a visit to another page. */
@@ -30,7 +31,8 @@ export function Load() {
     between(at => (1000 * names.reduce((sum, name) => sum + increase(at, name), 0)) / (samples[at].at - samples[at - 1].at));
   const latency = between(at => (1000 * increase(at, `${FSYNC}_sum`)) / (increase(at, `${FSYNC}_count`) || 1));
   const memory = samples.map(({ sums }) => sums.process_resident_memory_bytes ?? null);
-  const shared = { times: samples.map(({ at }) => at), spanMs: SPAN_MS };
+  const times = samples.map(({ at }) => at);
+  const shared = { times, spanMs: Math.max(MIN_SPAN_MS, times.at(-1) - times[0]) };
   return html`
     <div class="charts">
       <${LineChart} title="Requests" ...${shared} format=${value => `${rounded(value)}/s`} series=${[

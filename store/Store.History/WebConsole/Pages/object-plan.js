@@ -9,7 +9,14 @@ import { Badge, Command, Disclosure, Empty, Failure, Loading, Notice } from './p
 import { useQuery } from './query.js';
 
 const SHOWN = 300;
-const LEVELS = { create: 'info', update: 'warning', created: 'ok', updated: 'ok', failed: 'critical' };
+const LEVELS = {
+  create: 'info',
+  update: 'warning',
+  unrestorable: 'critical',
+  created: 'ok',
+  updated: 'ok',
+  failed: 'critical',
+};
 
 /** Returns the command line that performs the same restore. */
 function commandOf({ prefix, namespace, keys, names = [], revision, only_deleted: onlyDeleted }) {
@@ -88,8 +95,8 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
   const { value, error, busy, reload } = useQuery(signal => call('/local/restore/plan', request, signal), []);
   const [run, setRun] = useState(null);
   const { objects = [], warnings = [] } = (!busy && value) || {};
-  const { skip = [], create = [], update = [] } = Object.groupBy(objects, ({ action }) => action);
-  const written = objects.filter(({ action }) => action !== 'skip');
+  const { skip = [], create = [], update = [], unrestorable = [] } = Object.groupBy(objects, ({ action }) => action);
+  const written = objects.filter(({ action }) => action === 'create' || action === 'update');
   const hasFailed = ({ key }) => run?.results.get(key)?.outcome === 'failed';
   const rows = list => html`
     ${list.toSorted((a, b) => hasFailed(b) - hasFailed(a)).slice(0, SHOWN).map(object => html`
@@ -110,9 +117,11 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
       <p role="status">Restoring: ${count(finished)} of ${plural(written.length, 'object')}</p>
       <progress aria-label="Restored objects" max=${written.length} value=${finished} />`}
     ${run?.isOver && html`<${Outcome} run=${run} />`}
+    ${!run && unrestorable.length > 0 && html`
+      <${Notice} level="warning">${plural(unrestorable.length, 'object')} cannot be restored. See the reasons below.<//>`}
     ${warnings.map(warning => html`<${Notice} level="warning">${warning}<//>`)}
     <div class="list">
-      ${rows(written)}
+      ${rows([...unrestorable, ...written])}
       ${skip.length > 0 && html`
         <${Disclosure} kind="change" isOpen=${written.length === 0} summary=${`${plural(skip.length, 'object')} skipped`}>
           <div class="list">${rows(skip)}</div>
