@@ -128,7 +128,7 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
         <//>`}
     </div>
     <div class="actions">
-      <small>Cluster: <strong>${proxy.kubernetes.context}</strong> (${proxy.kubernetes.server})</small>
+      <small>Cluster: <strong>${proxy.kubernetes.server}</strong></small>
       ${onClose && html`<button type="button" onClick=${onClose}>${run ? 'Close' : 'Cancel'}</button>`}
       ${canRetry && html`<button type="button" class="main" onClick=${() => (setRun(null), reload())}>Plan again</button>`}
       ${!run && written.length > 0 && html`
