@@ -34,7 +34,8 @@ const remove = ([key]) => call('deleterange', { key: base64(`/registry/${key}`) 
 
 async function generateLoad(seconds) {
   for (let second = 0; second < seconds; second++) {
-    const lease = ['leases/kube-node-lease/cp1', 'coordination.k8s.io/v1', 'Lease', { name: 'cp1', namespace: 'kube-node-lease' }];
+    const metadata = { name: 'cp1', namespace: 'kube-node-lease' };
+    const lease = ['leases/kube-node-lease/cp1', 'coordination.k8s.io/v1', 'Lease', metadata];
     for (let i = 0; i < 12 + 6 * Math.sin(second / 2); i++) await put(lease);
     for (let i = 0; i < 30 + 9 * Math.cos(second / 3); i++) await call('range', { key: base64('/registry/health') });
     await sleep(800);

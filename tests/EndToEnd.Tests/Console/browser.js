@@ -32,7 +32,7 @@ async function audit(page, name) {
     const options = { resultTypes: ['violations'], ...(scheme === 'dark' && { runOnly: ['color-contrast'] }) };
     const { violations } = await page.evaluate(given => window.axe.run(given), options);
     await page.screenshot({ path: path.join(screenshots, `${name}-${layout}.png`) });
-    const found = violations.flatMap(({ id, nodes }) => nodes.map(node => `${id}: ${node.html} ${node.failureSummary}`));
+    const found = violations.flatMap(({ id, nodes }) => nodes.map(node => `${id}: ${node.html}`));
     assert.deepEqual(found, [], `accessibility of ${name} (${layout})`);
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     assert.ok(width <= viewport.width, `${name} (${layout}) is ${width} pixels wide`);
@@ -41,14 +41,16 @@ async function audit(page, name) {
 
 /** Finds an enabled button or link by its text or its first words. Runs in the browser. */
 function findControl(name, within) {
-  const controls = [...(document.querySelector('dialog') ?? document).querySelectorAll(`${within} :is(button:enabled, a)`)];
+  const root = document.querySelector('dialog') ?? document;
+  const controls = [...root.querySelectorAll(`${within} :is(button:enabled, a)`)];
   const textOf = control => control.innerText.replace(/\s+/g, ' ').trim();
   return controls.find(one => textOf(one) === name) ?? controls.find(one => textOf(one).startsWith(`${name} `));
 }
 
 function actionsOf(page) {
   const text = () => page.evaluate(() => document.body.innerText);
-  const click = async (name, within = '') => (await page.waitForFunction(findControl, { polling: 100 }, name, within)).click();
+  const click = async (name, within = '') =>
+    (await page.waitForFunction(findControl, { polling: 100 }, name, within)).click();
   const field = name => page.locator(`[aria-label="${name}"]`);
   return {
     page,
@@ -57,7 +59,8 @@ function actionsOf(page) {
     field,
     audit: name => audit(page, name),
     shows: wanted => page.waitForFunction(part => document.body.innerText.includes(part), { polling: 100 }, wanted),
-    hides: unwanted => page.waitForFunction(part => !document.body.innerText.includes(part), { polling: 100 }, unwanted),
+    hides: unwanted =>
+      page.waitForFunction(part => !document.body.innerText.includes(part), { polling: 100 }, unwanted),
     gone: selector => page.waitForSelector(selector, { hidden: true }),
     toggle: label => page.locator(`label::-p-text(${label})`).click(),
     async enter(name, value) {
@@ -84,7 +87,7 @@ function actionsOf(page) {
 
 async function run(story) {
   const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium';
-  const browser = await puppeteer.launch({ timeout: 180000, protocolTimeout: 300000, executablePath, args: ['--no-sandbox'] });
+  const browser = await puppeteer.launch({ timeout: 180000, executablePath, args: ['--no-sandbox'] });
   const [page] = await browser.pages();
   const errors = [];
   page.on('pageerror', error => errors.push(String(error)));

@@ -52,7 +52,8 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await shows('changed');
   await toggle('Deletions only');
   await hides('changed');
-  const value = async () => Buffer.from((await post('kv/range', { key: base64('/app/color') }, token)).kvs?.[0].value ?? '', 'base64').toString();
+  const value = async () =>
+    Buffer.from((await post('kv/range', { key: base64('/app/color') }, token)).kvs?.[0].value ?? '', 'base64').toString();
   await click('Undo');
   await shows('restore 1');
   await click('Apply changes');
@@ -164,7 +165,8 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await post('kv/put', { key: base64('/text/file'), value: base64(lines.replace('line 10', 'ten')) }, token);
   await go('changes//text/?view=revisions');
   await click('changed /text/file');
-  const rows = await page.waitForSelector('.diff').then(diff => diff.$$eval('div', all => all.map(row => row.className)));
+  const rows = await page.waitForSelector('.diff')
+    .then(diff => diff.$$eval('div', all => all.map(row => row.className)));
   assert.deepEqual(rows, ['gap', ...Array(3).fill('context'), 'removed', 'added', ...Array(3).fill('context')]);
   await audit('revisions');
   await go('changes//config/');
@@ -256,7 +258,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await shows('Log out app');
   await go('keys/');
   await shows('/app/');
-  assert.ok(!(await page.evaluate(() => document.body.innerText)).includes('/secret/'), 'keys without read permission are hidden');
+  assert.ok(!(await text()).includes('/secret/'), 'keys without read permission are hidden');
 
   // Unsaved edits survive an expired session.
   await go('keys//app/db/');
@@ -277,9 +279,11 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await shows('Members');
   const large = { key: base64('/large/'), range_end: base64('/large0') };
   const countLarge = async () => Number((await post('kv/range', { ...large, count_only: true }, token)).count ?? 0);
-  for (let i = 0; i < 20; i++) await post('kv/put', { key: base64(`/large/${i}`), value: base64('x'.repeat(1e5)) }, token);
+  for (let i = 0; i < 20; i++)
+    await post('kv/put', { key: base64(`/large/${i}`), value: base64('x'.repeat(1e5)) }, token);
   const { header: removal } = await post('kv/deleterange', large, token);
-  while (Number((await post('history/backups', {}, token)).recoverable_revision) < removal.revision) await new Promise(next => setTimeout(next, 100));
+  while (Number((await post('history/backups', {}, token)).recoverable_revision) < removal.revision)
+    await new Promise(next => setTimeout(next, 100));
   await post('kv/compaction', { revision: removal.revision, physical: true }, token);
   await go('restore//large/');
   await since(removal.revision - 1);
@@ -295,12 +299,14 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   assert.ok((await countLarge()) === 0, 'all revisions are undone');
 
   // Cross-site requests are rejected. The browser treats 127.0.0.1 and localhost as different sites.
-  const evil = http.createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<h1>Kittens</h1>')).listen(0, '127.0.0.1');
+  const evil = http.createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<h1>Kittens</h1>'))
+    .listen(0, '127.0.0.1');
   await new Promise(done => evil.once('listening', done));
   await page.goto(`http://127.0.0.1:${evil.address().port}/`);
   const target = store.replace('127.0.0.1', 'localhost');
   const status = await page.evaluate(
-    (url, body) => fetch(`${url}/v3/auth/authenticate`, { method: 'POST', body }).then(response => response.status, () => 'blocked'),
+    (url, body) => fetch(`${url}/v3/auth/authenticate`, { method: 'POST', body })
+      .then(response => response.status, () => 'blocked'),
     target,
     JSON.stringify({ name: 'root', password: 'secret' }),
   );

@@ -13,7 +13,8 @@ const builtIn = {
 const permissionNames = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
 
 function rolesOf(names, signal) {
-  const readRole = async name => ({ name, ...(!builtIn[name] && (await call('auth/role/get', { role: name }, signal))) });
+  const readRole = async name =>
+    ({ name, ...(!builtIn[name] && (await call('auth/role/get', { role: name }, signal))) });
   return Promise.all([...new Set(names)].map(readRole));
 }
 

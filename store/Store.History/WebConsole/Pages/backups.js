@@ -26,8 +26,10 @@ function Status({ backups }) {
   ].map(([title, event, describe]) => [title, when(event), event && describe(event)]);
   return html`
     <${Notice} level=${isBackupLate(backups) ? 'warning' : 'ok'}>
-      <strong>${to ? `Recoverable from ${time(from)} to ${time(to)} (${ago(to)}).` : 'No recovery point exists yet.'}</strong>
-      ${' Every revision in the recovery window can be restored. Before it, only daily and weekly full backups are kept.'}
+      <strong>
+        ${to ? `Recoverable from ${time(from)} to ${time(to)} (${ago(to)}).` : 'No recovery point exists yet.'}
+      </strong>
+      ${' '}Every revision in this window can be restored. Before it, only daily and weekly full backups are kept.
     <//>
     ${backups.needs_private_key && html`
       <${Notice}>
@@ -37,7 +39,8 @@ function Status({ backups }) {
     ${unusable.map(problem => html`<${Notice} level="critical">${problem}<//>`)}
     <${Card} flush><${Table} title="Latest events" columns=${['Latest', 'Time', 'Details']} rows=${rows} /><//>
     <p class="faint">
-      Retained: ${plural(backups.full_backups, 'full backup')} and ${plural(backups.incremental_backups, 'incremental backup')}
+      Retained: ${plural(backups.full_backups, 'full backup')} and${' '}
+      ${plural(backups.incremental_backups, 'incremental backup')}
       ${backups.location && html` at <code>${backups.location}</code>`}
     </p>`;
 }

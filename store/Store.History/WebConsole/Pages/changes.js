@@ -54,7 +54,8 @@ export function Changes({ path, parameters, user, proxy }) {
   const filters = { place, fallBackIfDenied, deletionsOnly, withHeartbeats, namespace, until: picked?.lastRevision };
   return html`
     <${Heading} title="Changes">
-      <${Switch} title="View" options=${{ groups: 'Grouped', revisions: 'Every write' }} value=${view} onChange=${setView} />
+      <${Switch} title="View" options=${{ groups: 'Grouped', revisions: 'Every write' }}
+        value=${view} onChange=${setView} />
     <//>
     <div class="bar">
       <input class="wide" aria-label="Key prefix" placeholder="Key prefix" defaultValue=${shown(place.name)}
@@ -72,7 +73,8 @@ export function Changes({ path, parameters, user, proxy }) {
         <div class="actions">
           <span>Showing changes up to <strong>${time(picked.end)}</strong></span>
           <button type="button" onClick=${() => setPicked(null)}>Show latest</button>
-          <a class="button main" href=${link('restore', place.name, { namespace, to: picked.revision, at: picked.start })}>
+          <a class="button main"
+            href=${link('restore', place.name, { namespace, to: picked.revision, at: picked.start })}>
             Restore to ${time(picked.start)}
           </a>
         </div>`}

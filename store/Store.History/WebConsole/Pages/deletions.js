@@ -8,8 +8,9 @@ const SHOWN = 5;
  * Returns the deletions that a user most likely wants to undo: deleted namespaces, the latest deletion, and the largest
  * earlier ones. A namespace that has been restored stays listed if there is room, as a confirmation.
  */
-export async function notableDeletions(request, signal) {
-  const { groups = [] } = await collect('history/activity', { ...request, deletions_only: true, limit: SEARCHED }, signal);
+export async function notableDeletions(fields, signal) {
+  const request = { ...fields, deletions_only: true, limit: SEARCHED };
+  const { groups = [] } = await collect('history/activity', request, signal);
   const missing = groups.filter(group => group.restorable > 0 || group.terminating);
   const ranked = new Set([
     ...missing.filter(isNamespaceDeletion),

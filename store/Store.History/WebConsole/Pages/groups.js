@@ -28,7 +28,8 @@ export function titleOf(group) {
   const subject = total(counts) > 1 || members.length === 0
     ? `${truncated ? 'At least ' : ''}${plural(total(counts), kubernetes ? 'object' : 'key')}`
     : kubernetes ? `${resources[0].kind || resources[0].resource} ${members[0].name}` : shown(atob(members[0].key));
-  const place = kubernetes ? namespace && ` in ${namespace}` : total(counts) > 1 && group.prefix && ` in ${shown(prefixOf(group))}`;
+  const place = kubernetes ? namespace && ` in ${namespace}`
+    : total(counts) > 1 && group.prefix && ` in ${shown(prefixOf(group))}`;
   return `${subject} ${verbOf(group)}${place || ''}`;
 }
 
@@ -42,7 +43,8 @@ function detailsOf(group) {
       ? `${group.truncated ? 'At least ' : ''}${plural(counts.deleted, 'object')}`
       : isMixed && tally([counts.created, 'created'], [counts.changed, 'changed'], [counts.deleted, 'deleted']),
     total(counts) > 1 && kinds.join(', '),
-  ].filter(part => part).join(' \u00b7 ') || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
+  ].filter(part => part).join(' \u00b7 ')
+    || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
 }
 
 function restoreObjects(group, undo) {

@@ -43,7 +43,7 @@ function* storageProblems({ status, members }) {
 function* certificateProblems({ health }) {
   for (const { name, expires_ms: expires } of health.certificates ?? []) {
     const left = expires - Date.now();
-    const advice = 'Renew it; members reload certificates without a restart. With kubeadm, run on each control plane node:';
+    const advice = 'Renew it; no restart is needed. With kubeadm, run this on each control plane node:';
     const command = `kubeadm certs renew etcd-${name === 'peer' ? 'peer' : 'server'}`;
     if (left <= 0) yield critical(`The ${name} certificate has expired`, advice, command);
     else if (left < CERTIFICATE_WARNING_MS)
@@ -56,7 +56,7 @@ function* backupProblems({ backups }) {
   const { unavailable_reason: reason, recoverable_to_ms: latest, last_verification: verification } = backups;
   if (reason)
     yield warning('This member reports no backups',
-      'Unless a backup agent runs on another member, the data cannot be recovered if the disks are lost. See the Backups page.');
+      'Start a backup agent, unless one runs on another member. Without backups, losing the disks loses the data.');
   else if (isBackupLate(backups))
     yield warning(latest ? `The last backup was ${ago(latest)}` : 'No backup has completed yet',
       backups.last_failure?.problem ?? "Check the backup agent's log.");
@@ -74,6 +74,7 @@ export function assess(cluster, failedAt) {
     : [quorumProblems, storageProblems, certificateProblems, backupProblems].flatMap(find => [...find(cluster)]);
   const { critical: urgent = [], warning: others = [] } = Object.groupBy(problems, ({ level }) => level);
   if (urgent.length) return { level: 'critical', title: 'Action required', problems: [...urgent, ...others] };
-  if (others.length) return { level: 'warning', title: `Available, with ${plural(others.length, 'warning')}`, problems };
+  if (others.length)
+    return { level: 'warning', title: `Available, with ${plural(others.length, 'warning')}`, problems };
   return { level: 'ok', title: 'Healthy', problems };
 }

@@ -42,7 +42,7 @@ function Kept({ kept, all, onRevert }) {
   return html`
     ${fresh.length > 0 && html`<p>${plural(fresh.length, 'new key is kept', 'new keys are kept')}.</p>`}
     ${written.length > 0 && html`
-      <p>${plural(written.length, 'key was modified later and is left unchanged', 'keys were modified later and are left unchanged')}.</p>`}
+      <p>${plural(written.length, 'key was', 'keys were')} modified later and will not be changed.</p>`}
     ${Object.entries(Object.groupBy(gone, key => key.position.revision)).map(([revision, { length }]) => html`
       <p>${plural(length, 'key was', 'keys were')} deleted again by revision ${count(revision)}.${' '}
         <button type="button" onClick=${() => onRevert(revision)}>Undo that revision</button></p>`)}`;

@@ -159,14 +159,16 @@ export function Keys({ path, user, proxy }) {
         <nav class="path" aria-label="Current prefix">
           <button type="button" onClick=${() => open('', true)}>all keys</button>
           ${parts.map((part, at) => html`
-            <button type="button" onClick=${() => open(parts.slice(0, at + 1).join(''), true)}>${shown(part)}</button>`)}
+            <button type="button"
+              onClick=${() => open(parts.slice(0, at + 1).join(''), true)}>${shown(part)}</button>`)}
         </nav>
         <${KeyList} key=${`${changes} ${withDeleted}`} ...${{ withDeleted, prefix, user, selected }} onOpen=${open} />
       </section>
       <section class="card">
         ${selected === null
           ? html`<${Empty}>Select a key to see its value.<//>`
-          : html`<${Value} key=${selected} name=${selected} proxy=${proxy} onChanged=${() => setChanges(changes + 1)} />`}
+          : html`<${Value} key=${selected} name=${selected} proxy=${proxy}
+            onChanged=${() => setChanges(changes + 1)} />`}
       </section>
     </div>`;
 }

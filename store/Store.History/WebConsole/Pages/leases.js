@@ -33,7 +33,9 @@ export function Leases() {
     ${value?.total === 0 && html`
       <${Card}><${Empty}>No leases exist. Leases are used for locks, elections and other keys that expire.<//><//>`}
     ${value?.total > 0 && html`
-      <${Card} title="${plural(value.total, 'lease')}${value.total > SHOWN ? `, showing the first ${SHOWN}` : ''}" flush>
-        <${Table} title="Leases" columns=${['Lease', 'Remaining TTL', 'Attached keys']} rows=${value.leases.map(rowOf)} />
+      <${Card} title="${plural(value.total, 'lease')}${value.total > SHOWN ? `, showing the first ${SHOWN}` : ''}"
+        flush>
+        <${Table} title="Leases" columns=${['Lease', 'Remaining TTL', 'Attached keys']}
+          rows=${value.leases.map(rowOf)} />
       <//>`}`;
 }

@@ -27,8 +27,8 @@ export function Load() {
   if (samples.length === 0) return null;
   const increase = (at, name) => Math.max(0, (samples[at].sums[name] ?? 0) - (samples[at - 1].sums[name] ?? 0));
   const between = compute => samples.map((_, at) => (at === 0 ? null : compute(at)));
-  const rate = (...names) =>
-    between(at => (1000 * names.reduce((sum, name) => sum + increase(at, name), 0)) / (samples[at].at - samples[at - 1].at));
+  const seconds = at => (samples[at].at - samples[at - 1].at) / 1000;
+  const rate = (...names) => between(at => names.reduce((sum, name) => sum + increase(at, name), 0) / seconds(at));
   const latency = between(at => (1000 * increase(at, `${FSYNC}_sum`)) / (increase(at, `${FSYNC}_count`) || 1));
   const memory = samples.map(({ sums }) => sums.process_resident_memory_bytes ?? null);
   const times = samples.map(({ at }) => at);

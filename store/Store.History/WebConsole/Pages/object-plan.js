@@ -118,19 +118,21 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
       <progress aria-label="Restored objects" max=${written.length} value=${finished} />`}
     ${run?.isOver && html`<${Outcome} run=${run} />`}
     ${!run && unrestorable.length > 0 && html`
-      <${Notice} level="warning">${plural(unrestorable.length, 'object')} cannot be restored. See the reasons below.<//>`}
+      <${Notice} level="warning">${plural(unrestorable.length, 'object')} cannot be restored.<//>`}
     ${warnings.map(warning => html`<${Notice} level="warning">${warning}<//>`)}
     <div class="list">
       ${rows([...unrestorable, ...written])}
       ${skip.length > 0 && html`
-        <${Disclosure} kind="change" isOpen=${written.length === 0} summary=${`${plural(skip.length, 'object')} skipped`}>
+        <${Disclosure} kind="change" isOpen=${written.length === 0}
+          summary=${`${plural(skip.length, 'object')} skipped`}>
           <div class="list">${rows(skip)}</div>
         <//>`}
     </div>
     <div class="actions">
       <small>Cluster: <strong>${proxy.kubernetes.server}</strong></small>
       ${onClose && html`<button type="button" onClick=${onClose}>${run ? 'Close' : 'Cancel'}</button>`}
-      ${canRetry && html`<button type="button" class="main" onClick=${() => (setRun(null), reload())}>Plan again</button>`}
+      ${canRetry && html`
+        <button type="button" class="main" onClick=${() => (setRun(null), reload())}>Plan again</button>`}
       ${!run && written.length > 0 && html`
         <button type="button" class="main" onClick=${() => apply(value.plan, setRun).then(onDone)}>
           Restore ${plural(written.length, 'object')}

@@ -49,7 +49,8 @@ function RecentDeletions({ place, fallBackIfDenied, choice, proxy }) {
   const undo = useUndo(proxy, reload);
   return html`
     ${undo.view}
-    <${Card} title="Recent deletions" flush action=${html`<span class="bar">${choice}<a href=${link('changes')}>All changes</a></span>`}>
+    <${Card} title="Recent deletions" flush
+      action=${html`<span class="bar">${choice}<a href=${link('changes')}>All changes</a></span>`}>
       ${value?.map(group => html`<${Group} key=${idOf(group)} ...${{ group, undo, place }} />`)}
       ${value?.length === 0 && html`<${Empty}>No recent deletion needs to be restored.<//>`}
       ${!value && (error ? html`<${Empty}>${error.message}<//>` : html`<${Loading} />`)}
@@ -70,7 +71,9 @@ function Stats({ cluster: { status, health, backups } }) {
         ${oldest && `since revision ${count(oldest.revision)}`}
       <//>
       <${Stat} title="Last backup" value=${latest ? ago(latest) : 'None'}>
-        <a href=${link('backups')}>${latest ? `recoverable from ${time(backups.recoverable_from_ms)}` : 'Set up backups'}</a>
+        <a href=${link('backups')}>
+          ${latest ? `recoverable from ${time(backups.recoverable_from_ms)}` : 'Set up backups'}
+        </a>
       <//>
       <${Stat} title="StoreCluster version" value=${health.version}>compatible with etcd ${status.version}<//>
     </div>`;
@@ -88,7 +91,9 @@ function Members({ cluster }) {
     html`<code>${member.clientURLs?.join(' ')}</code>`,
   ]);
   return html`
-    <${Card} title="Members" flush><${Table} title="Members" columns=${['Name', 'Role', 'Client URLs']} rows=${rows} /><//>`;
+    <${Card} title="Members" flush>
+      <${Table} title="Members" columns=${['Name', 'Role', 'Client URLs']} rows=${rows} />
+    <//>`;
 }
 
 export function Overview({ user, proxy }) {

@@ -41,7 +41,8 @@ function RestoreNamespace({ prefix, namespace, point, proxy, onDone }) {
 
 const NamespaceFields = ({ prefixes, namespaces, prefix, namespace, onChange }) => html`
   ${prefixes.length > 1 && html`
-    <select aria-label="API server prefix" value=${prefix} onChange=${event => onChange({ prefix: event.target.value })}>
+    <select aria-label="API server prefix" value=${prefix}
+      onChange=${event => onChange({ prefix: event.target.value })}>
       ${prefixes.map(one => html`<option value=${one}>${shown(atob(one))}</option>`)}
     </select>`}
   <input class="wide" list="namespaces" aria-label="Namespace" placeholder="Namespace" key=${namespace}
@@ -72,17 +73,20 @@ export function Restore({ path, parameters, user, proxy }) {
           <${Switch} title="Scope" options=${{ namespace: 'Kubernetes namespace', keys: 'Key prefix' }} value=${mode}
             onChange=${selected => update({ mode: selected })} />`}
         ${mode === 'namespace'
-          ? html`<${NamespaceFields} ...${{ prefixes, namespaces, prefix }} namespace=${form.namespace} onChange=${update} />`
+          ? html`<${NamespaceFields} ...${{ prefixes, namespaces, prefix }} namespace=${form.namespace}
+            onChange=${update} />`
           : html`
             <input class="wide" aria-label="Key prefix" placeholder="All keys" key=${place.name}
-              defaultValue=${shown(place.name)} onChange=${event => (update({ mode }), setPrefix(event.target.value))} />
+              defaultValue=${shown(place.name)}
+              onChange=${event => (update({ mode }), setPrefix(event.target.value))} />
             ${choice}`}
       </div>
     <//>
     <${Timeline} title="2. Pick a point in time" fields=${place.fields} shadesLater selectedMs=${Number(form.at)}
       onSelect=${({ revision, start }) => update({ to: revision, at: start })}>
       <div class="bar shortcuts">
-        <input aria-label="Revision, age or time" placeholder="48212, 10m or 20:34" key=${form.to} defaultValue=${form.to}
+        <input aria-label="Revision, age or time" placeholder="48212, 10m or 20:34" key=${form.to}
+          defaultValue=${form.to}
           onChange=${({ target }) => update({ to: target.value, at: timeOf(parsePointInTime(target.value)) })} />
         ${deletions.value?.filter(group => group.restorable > 0).map(group => html`
           <button type="button" aria-pressed=${form.to === group.restore_revision} onClick=${() => pickBefore(group)}>
@@ -93,9 +97,12 @@ export function Restore({ path, parameters, user, proxy }) {
         <${Notice} level="critical">Enter a revision (48212), an age (10m, 2h, 1d) or a time (2026-11-27 20:34).<//>`}
     <//>
     ${point && mode === 'keys' ? html`<${RestoreKeys} ...${{ place, fallBackIfDenied }} ...${shared} />`
-      : point && form.namespace ? html`<${RestoreNamespace} prefix=${prefix} namespace=${form.namespace} ...${shared} />`
+      : point && form.namespace
+        ? html`<${RestoreNamespace} prefix=${prefix} namespace=${form.namespace} ...${shared} />`
       : html`
         <${Card} title="3. Review and restore">
-          <${Empty}>${point ? 'Select a namespace' : 'Pick a point in time'} to see the plan. Nothing changes until you confirm it.<//>
+          <${Empty}>
+            ${point ? 'Select a namespace' : 'Pick a point in time'} to see the plan. Nothing changes yet.
+          <//>
         <//>`}`;
 }

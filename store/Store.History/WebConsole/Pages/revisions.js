@@ -32,7 +32,8 @@ function Revision({ changes, isTruncated, undo, place }) {
       <div class="bar">
         <strong>Revision ${count(revision)}</strong>
         <small>
-          ${time(written)}${changes.length > SHOWN && `, ${plural(changes.length, 'key')}${isTruncated ? ' and more' : ''}`}
+          ${time(written)}
+          ${changes.length > SHOWN && `, ${plural(changes.length, 'key')}${isTruncated ? ' and more' : ''}`}
         </small>
         ${!changes.some(change => change.kubernetes) && html`
           <button type="button" class="end" onClick=${() => undo.revert([revision], place)}>Undo</button>`}

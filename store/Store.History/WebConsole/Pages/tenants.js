@@ -65,7 +65,7 @@ function Summary({ tenants, committed_bytes: committed = 0, cluster_quota_bytes:
     <div class="stats">
       <${Stat} title="In use" value=${size(used)}>by ${plural(tenants.length, 'tenant')}<//>
       <${Stat} title="Sum of quotas" value=${size(committed)}>
-        ${quota > 0 && `The cluster's quota is ${size(quota)}${committed - quota > 0 ? ', so it is overcommitted' : ''}`}
+        ${quota > 0 && `${committed - quota > 0 ? 'exceeds' : 'is within'} the cluster's quota of ${size(quota)}`}
       <//>
     </div>`;
 }

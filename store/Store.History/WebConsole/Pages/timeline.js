@@ -36,7 +36,8 @@ const target = (key, at, buckets) => ({
 const describe = ({ start, writes, deletions }) =>
   `${time(start)}: ${plural(writes, 'write')}, ${plural(deletions, 'deletion')}`;
 
-const bars = tone => ({ fill: color(tone), width: 0, points: { show: false }, paths: uPlot.paths.bars({ size: [0.8] }) });
+const bars = tone =>
+  ({ fill: color(tone), width: 0, points: { show: false }, paths: uPlot.paths.bars({ size: [0.8] }) });
 
 /** Stacks the series by drawing their running totals, largest first. */
 const stacked = (buckets, withHeartbeats) => [
@@ -74,7 +75,8 @@ function Bars({ buckets, selectedMs, shadesLater, withHeartbeats, onSelect }) {
         aria-valuetext=${selected < 0 ? 'now' : describe(buckets[selected])}
         onKeyDown=${onKeyDown} onClick=${event => select(pointedAt(event))}
         onPointerMove=${event => setHovered(pointedAt(event))} onPointerLeave=${() => setHovered(-1)}>
-        ${buckets.map(({ deletions }, at) => deletions > 0 && html`<span class="mark" style=${{ left: share(at + 0.5) }} />`)}
+        ${buckets.map(({ deletions }, at) => deletions > 0 && html`
+          <span class="mark" style=${{ left: share(at + 0.5) }} />`)}
         ${buckets[hovered] && html`<span class="hovered" style=${{ left: share(hovered), width: share(1) }} />`}
         ${selected >= 0 && html`
           <span class="selected"

@@ -27,7 +27,9 @@ async function readLargest(fields, limit, signal) {
 function nameOf(entry, by) {
   if (by === 'RESOURCE') return entry.name;
   if (by === 'NAMESPACE')
-    return entry.name ? html`<a href=${link('changes', '', { namespace: entry.name })}>${entry.name}</a>` : 'Cluster-scoped';
+    return entry.name
+      ? html`<a href=${link('changes', '', { namespace: entry.name })}>${entry.name}</a>`
+      : 'Cluster-scoped';
   const prefix = atob(entry.prefix ?? '');
   const name = html`<code>${shown(prefix)}</code>`;
   return isDirectory(entry) ? html`<a href=${link('usage', prefix)}>${name}</a>` : name;
@@ -70,5 +72,7 @@ export function Usage({ path, user }) {
       ${path && html`<a href=${link('usage')}>All keys</a><a href=${link('keys', path)}>Browse these keys</a>`}
     </p>
     <${Failure} error=${error} />
-    <${Card} title=${title} flush>${busy ? html`<${Loading} />` : value && html`<${Entries} usage=${value} by=${by} />`}<//>`;
+    <${Card} title=${title} flush>
+      ${busy ? html`<${Loading} />` : value && html`<${Entries} usage=${value} by=${by} />`}
+    <//>`;
 }

@@ -23,7 +23,8 @@ function Missing({ last, undo, draft }) {
   const isDeleted = last?.kind === 'DELETED';
   return html`
     <p class="faint">
-      ${isDeleted ? `Deleted ${time(last.time_ms)} in revision ${count(last.position.revision)}.` : 'This key does not exist.'}
+      ${isDeleted ? `Deleted ${time(last.time_ms)} in revision ${count(last.position.revision)}.`
+        : 'This key does not exist.'}
     </p>
     ${isDeleted && undo.button(last, String(last.position.revision - 1), 'main')}
     ${draft !== null && html`<p>Your edits were not saved:</p><pre class="value">${draft}</pre>`}`;
@@ -77,7 +78,8 @@ export function Value({ name, proxy, onChanged }) {
       setState({ error: failure });
     }
   };
-  const save = edited => write({ request_put: { key: found.key, value: btoa(bytesOfText(edited)), lease: found.lease } });
+  const save = edited =>
+    write({ request_put: { key: found.key, value: btoa(bytesOfText(edited)), lease: found.lease } });
   const remove = () => confirm(`Delete ${shown(name)}?`) && write({ request_delete_range: { key: found.key } });
   const isReadOnly = kubernetes || masked || isRevealed;
 
