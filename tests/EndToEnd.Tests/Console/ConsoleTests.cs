@@ -41,6 +41,15 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task The_overview_explains_a_lost_quorum()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
+        cluster[1].Kill();
+        cluster[2].Kill();
+        await BrowserStory.RunAsync("outage.js", cluster[0].ClientUrl);
+    }
+
+    [Fact]
     public async Task The_bundled_libraries_match_the_lock_file()
     {
         var directory = Directory.CreateTempSubdirectory("console-libraries-");

@@ -8,8 +8,10 @@ import { Badge, Disclosure, Failure, Loading } from './parts.js';
 import { useQuery } from './query.js';
 
 const LEVELS = { CREATED: 'ok', CHANGED: 'warning', DELETED: 'critical' };
+const PLANNED = { CREATED: 'create', CHANGED: 'change', DELETED: 'delete' };
 
-export const ChangeBadge = ({ kind }) => html`<${Badge} level=${LEVELS[kind]}>${kind.toLowerCase()}<//>`;
+export const ChangeBadge = ({ kind, isPlanned }) =>
+  html`<${Badge} level=${LEVELS[kind]}>${isPlanned ? PLANNED[kind] : kind.toLowerCase()}<//>`;
 
 export const Reveal = ({ isRevealed, onChange }) => html`
   <p class="bar faint">
@@ -39,8 +41,9 @@ export function KeyDiff({ name, from, to, change: known }) {
       : !error && html`<${Loading} />`}`;
 }
 
-export const Change = ({ change, from, to, action, isOpen }) => html`
+export const Change = ({ change, from, to, action, isOpen, isPlanned }) => html`
   <${Disclosure} kind="change" action=${action} isOpen=${isOpen}
-    summary=${html`<${ChangeBadge} kind=${change.kind} /><code>${shown(atob(change.key))}</code>`}>
+    summary=${html`
+      <${ChangeBadge} kind=${change.kind} isPlanned=${isPlanned} /><code>${shown(atob(change.key))}</code>`}>
     <${KeyDiff} name=${change.key} ...${{ change, from, to }} />
   <//>`;

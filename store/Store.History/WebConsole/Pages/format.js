@@ -26,7 +26,8 @@ export function duration(milliseconds) {
   return `${Math.floor(seconds / length)}\u00a0${unit}`;
 }
 
-export const ago = milliseconds => `${duration(Date.now() - milliseconds)}\u00a0ago`;
+export const ago = milliseconds =>
+  Date.now() - milliseconds < 2000 ? 'just now' : `${duration(Date.now() - milliseconds)}\u00a0ago`;
 
 const BINARY_SHOWN = 4000;
 

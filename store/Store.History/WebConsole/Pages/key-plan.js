@@ -118,7 +118,8 @@ export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, o
           This revision also changed keys outside <code>${shown(below.name)}</code>. Those changes will be undone too.
         <//>`}
       <div class="list">
-        ${changes.map(change => html`<${Change} key=${change.key} change=${change} isOpen=${changes.length === 1} />`)}
+        ${changes.map(change => html`
+          <${Change} key=${change.key} change=${change} isPlanned isOpen=${changes.length === 1} />`)}
       </div>
       <div class="actions">
         <button type="button" onClick=${onClose}>Cancel</button>

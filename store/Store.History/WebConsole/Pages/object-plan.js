@@ -33,8 +33,8 @@ function commandOf({ prefix, namespace, keys, names = [], revision, only_deleted
 const Instructions = ({ scope, proxy, onClose }) => html`
   ${proxy?.kubernetes_problem && html`<${Notice} level="warning">${proxy.kubernetes_problem}<//>`}
   <p>
-    Kubernetes objects are restored through the API server. Run this command on a control plane node, or on any host
-    with credentials for both the store and Kubernetes. It shows its plan and prompts for confirmation.
+    Kubernetes objects are restored through the API server. Run this command as root on a kubeadm control plane node.
+    Elsewhere, add <code>--endpoints</code> and your credentials. It shows its plan and prompts for confirmation.
   </p>
   <${Command} text=${commandOf(scope)} />
   <p class="faint">To review and apply restores on this page instead, open it with <code>store console</code>.</p>

@@ -30,7 +30,7 @@ function Health({ cluster, failedAt }) {
       <div class="verdict" role="status">
         <${Icon} name=${level} />
         <h2>${title}</h2>
-        ${leader && html`<span>${leader.name} leads a cluster of ${plural(cluster.members.length, 'member')}</span>`}
+        ${leader && html`<span>${plural(cluster.members.length, 'member')}, leader: ${leader.name}</span>`}
       </div>
       ${problems.map(problem => html`
         <div class="problem">

@@ -85,8 +85,9 @@ export function Restore({ path, parameters, user, proxy }) {
     <${Timeline} title="2. Pick a point in time" fields=${place.fields} shadesLater selectedMs=${Number(form.at)}
       onSelect=${({ revision, start }) => update({ to: revision, at: start })}>
       <div class="bar shortcuts">
-        <input aria-label="Revision, age or time" placeholder="48212, 10m or 20:34" key=${form.to}
-          defaultValue=${form.to}
+        <label for="point" class="faint">Revision, age or time</label>
+        <input id="point" size="16" aria-label="Revision, age or time" placeholder="48212, 10m or 20:34"
+          key=${form.to} defaultValue=${form.to}
           onChange=${({ target }) => update({ to: target.value, at: timeOf(parsePointInTime(target.value)) })} />
         ${deletions.value?.filter(group => group.restorable > 0).map(group => html`
           <button type="button" aria-pressed=${form.to === group.restore_revision} onClick=${() => pickBefore(group)}>
