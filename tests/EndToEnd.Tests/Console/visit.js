@@ -202,6 +202,39 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await audit('command');
   await click('Close');
 
+  // Secret data reaches the browser only after the user reveals it.
+  const pin = base64('top secret');
+  const metadata = { name: 'bank', namespace: 'shop', uid: '1' };
+  const secret = base64(JSON.stringify({ kind: 'Secret', apiVersion: 'v1', metadata, data: { pin } }));
+  await post('kv/put', { key: base64('/registry/secrets/shop/bank'), value: secret }, token);
+  const responses = [];
+  const record = response => responses.push(response.text().catch(() => ''));
+  page.on('response', record);
+  const secretViews = {
+    'changes//registry/secrets/': 'Secret bank created',
+    'changes//registry/secrets/?view=revisions': 'created /registry/secrets/shop/bank',
+    'restore//registry/secrets/?to=1': 'created /registry/secrets/shop/bank',
+    'keys//registry/secrets/shop/': 'bank',
+  };
+  for (const [place, row] of Object.entries(secretViews)) {
+    await go(place);
+    await click(row);
+    await shows('***');
+  }
+  page.off('response', record);
+  const values = [...(await Promise.all(responses)).join().matchAll(/"value": ?"([^"]*)"/g)]
+    .map(match => atob(match[1]));
+  assert.ok(values.some(one => one.includes('***')) && !values.some(one => one.includes(pin)));
+  for (const [place, row] of Object.entries(secretViews)) {
+    await go(place);
+    await click(row);
+    await click('Reveal');
+    await shows(pin);
+    await click('Hide');
+    await hides(pin);
+  }
+  await audit('secret');
+
   // The Backups page shows the recovery window and the result of restore verification.
   await go('backups/');
   await shows('Recoverable from');
