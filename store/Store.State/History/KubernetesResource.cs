@@ -73,6 +73,7 @@ public sealed record KubernetesResource(string? Group, string Plural, string Dir
         Directory
             is "endpointslices"
                 or "events"
+                or "ipaddresses"
                 or "leases"
                 or "masterleases"
                 or "peerserverleases"

@@ -49,8 +49,12 @@ function findControl(name, within) {
 
 function actionsOf(page) {
   const text = () => page.evaluate(() => document.body.innerText);
-  const click = async (name, within = '') =>
-    (await page.waitForFunction(findControl, { polling: 100 }, name, within)).click();
+  const click = async (name, within = '') => {
+    const control = await page.waitForFunction(findControl, { polling: 100 }, name, within);
+    // Near the bottom of the window, the control can be covered by the sticky confirmation bar.
+    await control.evaluate(element => element.scrollIntoView({ block: 'nearest' }));
+    await control.click();
+  };
   const field = name => page.locator(`[aria-label="${name}"]`);
   return {
     page,

@@ -20,6 +20,7 @@ run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
   await page.goto(link);
   await shows(TITLE);
   assert.doesNotMatch(page.url(), /token/);
+  assert.doesNotMatch(await text(), /IPAddress/, "a Service's address is not a deletion of its own");
   await audit('kubernetes-overview');
 
   // Heartbeats are hidden until requested, and no key can be written past the API server.

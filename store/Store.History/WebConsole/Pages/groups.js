@@ -33,9 +33,16 @@ export function titleOf(group) {
   return `${subject} ${verbOf(group)}${place || ''}`;
 }
 
+/** Formats "2 NetworkPolicies" by combining the kind's capitalization with the resource's plural ending. */
+function countOfKind({ kind = '', resource, counts }) {
+  const stem = kind.slice(0, -1);
+  const many = resource.startsWith(stem.toLowerCase()) ? stem + resource.split('.')[0].slice(stem.length) : kind;
+  return plural(total(counts), kind || many, many);
+}
+
 function detailsOf(group) {
   const { counts, resources = [], restore_revision: before, last_revision: last } = group;
-  const kinds = resources.slice(0, KINDS_SHOWN).map(one => `${count(total(one.counts))} ${one.kind || one.resource}`);
+  const kinds = resources.slice(0, KINDS_SHOWN).map(countOfKind);
   if (resources.length > KINDS_SHOWN) kinds.push(plural(resources.length - KINDS_SHOWN, 'other kind'));
   const isMixed = verbOf(group) === 'changed' && Number(counts.changed) !== total(counts);
   return [
