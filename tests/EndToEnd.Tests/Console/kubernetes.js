@@ -1,5 +1,6 @@
 // An administrator has deleted the namespace "market", and restores it through `store console`. The namespace had the
-// Deployment "web" and the ConfigMap "prices". The third argument is the link that the command printed.
+// Deployment "web" and the ConfigMap "prices". The Deployment "old" in the namespace "kiosk" was deleted too.
+// The third argument is the link that the command printed.
 'use strict';
 const assert = require('node:assert');
 const { run, store } = require('./browser.js');
@@ -8,8 +9,8 @@ const link = process.argv[4];
 const TITLE = 'Namespace market deleted';
 
 run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
-  const restore = () =>
-    page.locator(`::-p-xpath(//*[@class="summary"][.//strong="${TITLE}"]//button[.="Restore"])`).click();
+  const restore = (title = TITLE) =>
+    page.locator(`::-p-xpath(//*[@class="summary"][.//strong="${title}"]//button[.="Restore"])`).click();
 
   // On a member, which has no Kubernetes credentials, the console shows the command.
   await page.goto(`${store}/console/`);
@@ -54,6 +55,12 @@ run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
   await gone('dialog');
   await go('changes/?namespace=market');
   await shows('exists again');
+
+  // A single object is restored without the objects that its controller recreates.
+  await go('changes/?namespace=kiosk');
+  await restore('Deployment old deleted in kiosk');
+  await click('Restore 1 object', '.actions');
+  await page.waitForSelector('dialog .notice.ok');
 
   // The link works only once.
   await page.evaluate(() => localStorage.clear());

@@ -1,5 +1,5 @@
 import { collect } from './api.js';
-import { isNamespaceDeletion } from './groups.js';
+import { isNamespaceDeletion, isPending } from './groups.js';
 
 const SEARCHED = 100;
 const SHOWN = 5;
@@ -11,12 +11,13 @@ const SHOWN = 5;
 export async function notableDeletions(fields, signal) {
   const request = { ...fields, deletions_only: true, limit: SEARCHED };
   const { groups = [] } = await collect('history/activity', request, signal);
-  const missing = groups.filter(group => group.restorable > 0 || group.terminating);
+  const missing = groups.filter(isPending);
   const ranked = new Set([
     ...missing.filter(isNamespaceDeletion),
     ...missing.slice(0, 1),
     ...missing.toSorted((a, b) => (b.restorable ?? 0) - (a.restorable ?? 0)),
     ...groups.filter(isNamespaceDeletion),
   ]);
-  return [...ranked].slice(0, SHOWN).sort((a, b) => b.last_revision - a.last_revision);
+  const isUrgent = group => isNamespaceDeletion(group) && isPending(group);
+  return [...ranked].slice(0, SHOWN).sort((a, b) => isUrgent(b) - isUrgent(a) || b.last_revision - a.last_revision);
 }

@@ -12,6 +12,9 @@ export const total = ({ created = 0, changed = 0, deleted = 0 }) => Number(creat
 
 export const isNamespaceDeletion = ({ type }) => type === 'NAMESPACE_DELETION';
 
+/** Returns whether a restore would bring anything back. */
+export const isPending = group => group.restorable > 0 || !!group.terminating;
+
 const isDeletion = group => isNamespaceDeletion(group) || group.type === 'DELETIONS';
 
 const prefixOf = group => atob(group.prefix ?? '');
@@ -37,7 +40,7 @@ export function titleOf(group) {
 function countOfKind({ kind = '', resource, counts }) {
   const stem = kind.slice(0, -1);
   const many = resource.startsWith(stem.toLowerCase()) ? stem + resource.split('.')[0].slice(stem.length) : kind;
-  return plural(total(counts), kind || many, many);
+  return plural(total(counts), kind || many, many).replace(' ', '\u00a0');
 }
 
 function detailsOf(group) {
@@ -74,13 +77,13 @@ function restoreKeys(group, undo, place) {
 }
 
 function Action({ group, undo, place }) {
-  if (group.restorable > 0 && isDeletion(group))
+  if (isDeletion(group) && isPending(group))
     return html`
       <button type="button" class=${isNamespaceDeletion(group) ? 'main' : ''}
         onClick=${() => (group.kubernetes ? restoreObjects : restoreKeys)(group, undo, place)}>
         Restore
       </button>`;
-  return isNamespaceDeletion(group) && !group.terminating && html`<${Badge} level="ok">exists again<//>`;
+  return isNamespaceDeletion(group) && html`<${Badge} level="ok">exists again<//>`;
 }
 
 function Members({ group, undo }) {

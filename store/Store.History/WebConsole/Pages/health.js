@@ -70,7 +70,7 @@ function* backupProblems({ backups }) {
 export function assess(cluster, failedAt) {
   const problems = failedAt
     ? [critical(`This member has not responded since ${time(failedAt)}`,
-      "The data on this page may be stale. Check that the member is running, or open another member's console.")]
+      'This page may be stale. Check that the member is running, and "store console" too if you use it.')]
     : [quorumProblems, storageProblems, certificateProblems, backupProblems].flatMap(find => [...find(cluster)]);
   const { critical: urgent = [], warning: others = [] } = Object.groupBy(problems, ({ level }) => level);
   if (urgent.length) return { level: 'critical', title: 'Action required', problems: [...urgent, ...others] };

@@ -111,7 +111,8 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
     ${!busy && value && !run && html`
       <p>
         <strong>${tally([create.length, 'to create'], [update.length, 'to update']) || 'Nothing to restore'}</strong>
-        ${` as of revision ${count(value.revision)}. Nothing is deleted. Expand an object to see its diff.`}
+        ${` as of revision ${count(value.revision)}. `}Nothing is deleted. Pods and other runtime objects are not
+        listed, because Kubernetes recreates them.
       </p>`}
     ${run && !run.isOver && html`
       <p role="status">Restoring: ${count(finished)} of ${plural(written.length, 'object')}</p>

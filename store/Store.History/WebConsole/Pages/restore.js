@@ -3,7 +3,7 @@ import { collect } from './api.js';
 import { shown } from './bytes.js';
 import { notableDeletions } from './deletions.js';
 import { time } from './format.js';
-import { titleOf } from './groups.js';
+import { isPending, titleOf } from './groups.js';
 import { ObjectPlan } from './object-plan.js';
 import { Card, Check, Empty, Failure, Heading, Loading, Notice, Switch } from './parts.js';
 import { parsePointInTime, timeOf } from './point-in-time.js';
@@ -89,7 +89,7 @@ export function Restore({ path, parameters, user, proxy }) {
         <input id="point" size="16" aria-label="Revision, age or time" placeholder="48212, 10m or 20:34"
           key=${form.to} defaultValue=${form.to}
           onChange=${({ target }) => update({ to: target.value, at: timeOf(parsePointInTime(target.value)) })} />
-        ${deletions.value?.filter(group => group.restorable > 0).map(group => html`
+        ${deletions.value?.filter(isPending).map(group => html`
           <button type="button" aria-pressed=${form.to === group.restore_revision} onClick=${() => pickBefore(group)}>
             Before: ${titleOf(group)} <small>${time(group.first_time_ms)}</small>
           </button>`)}
