@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 
@@ -86,7 +87,7 @@ static class DisplayValues
         $"# {SecretMask.Placeholder}{(other is null || other == value ? "" : $" ({side})")}: this value "
         + (KubernetesObject.IsEncrypted(value) ? "was encrypted by the API server.\n" : "cannot be decoded.\n");
 
-    static IEnumerable<Change> ChangesOf(IMessage response) =>
+    static RepeatedField<Change> ChangesOf(IMessage response) =>
         response switch
         {
             ChangesResponse changes => changes.Changes,

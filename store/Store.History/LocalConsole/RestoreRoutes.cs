@@ -105,8 +105,7 @@ sealed class RestoreRoutes(ObjectRestore? restore)
         var entry = new PlanEntry
         {
             Key = ByteString.CopyFromUtf8(planned.Key.ToString()),
-            Action =
-                planned.Action switch
+            Action = planned.Action switch
             {
                 ObjectAction.Create => "create",
                 ObjectAction.Unrestorable => "unrestorable",

@@ -36,7 +36,7 @@ public sealed class CertificateStore
     public CipherSuitesPolicy? Suites { get; }
 
     /// <summary>The time at which the current server certificate expires.</summary>
-    public DateTimeOffset Expiry => Current.Server.TargetCertificate.NotAfter;
+    public DateTimeOffset Expiry => new(Current.Server.TargetCertificate.NotAfter);
 
     /// <summary>Loads the files that <paramref name="options"/> specifies.</summary>
     /// <exception cref="ConfigurationException">A file is missing, unreadable or invalid.</exception>

@@ -102,6 +102,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
     }
 
     [Fact]
+    [System.Runtime.Versioning.SupportedOSPlatform("linux")]
     public async Task The_browser_receives_the_link_in_a_private_file_instead_of_its_command_line()
     {
         using var files = new CertificateDirectory();
@@ -162,7 +163,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
             using var server = ca.Sign("server");
             using var root = ca.Sign("root");
             using var reader = ca.Sign("reader");
-            Expiry = server.NotAfter;
+            Expiry = new(server.NotAfter);
             files.Write("server", server);
             files.Write("root", root);
             files.Write("reader", reader);

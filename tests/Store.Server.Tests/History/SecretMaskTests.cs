@@ -26,11 +26,7 @@ public sealed class SecretMaskTests(ConsoleMember member) : IClassFixture<Consol
             { "secrets/shop/malformed", Json("v1", "Secret", $$""" "data":["{{Password}}"] """) },
             {
                 "secrets/shop/applied",
-                Json(
-                    "v1",
-                    "Secret",
-                    $$""" "metadata":{"annotations":{"{{LastApplied}}":"{{Password}}"} } """
-                )
+                Json("v1", "Secret", $$""" "metadata":{"annotations":{"{{LastApplied}}":"{{Password}}"} } """)
             },
             {
                 "configmaps/shop/sh.helm.release.v1.web.v1",
