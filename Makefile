@@ -79,6 +79,7 @@ soak: export SPEC_WALKS ?= 50
 soak: export APPLY_WALKS ?= 100
 soak: export RESTORE_WALKS ?= 50
 soak: export HOSTILE_SECONDS ?= 60
+soak: export KUBEADM_HOSTS ?= 3
 soak: export EXPLICIT ?= on
 soak: export SUITE_MINUTES ?= 600
 soak: test-all fuzz

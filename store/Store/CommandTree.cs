@@ -4,6 +4,7 @@ using Store.Commands.Agent;
 using Store.Commands.Completion;
 using Store.Commands.Debugging;
 using Store.Commands.Inspect;
+using Store.Commands.Kubeadm;
 using Store.Commands.Migrate;
 using Store.Commands.Recover;
 using Store.Commands.Salvage;
@@ -51,6 +52,7 @@ static class CommandTree
             DebugCommand.Create(),
             InspectCommand.Create(),
             MigrateCommand.Create(),
+            KubeadmCommand.Create(),
             RecoverCommand.Create(),
             SalvageCommand.Create(),
             CompletionCommand.Create(),

@@ -8,7 +8,7 @@ namespace Store.Storage;
 /// Provides durable file operations. Every failure is thrown as a <see cref="StorageException"/> that identifies the
 /// file and the cause.
 /// </summary>
-static class Disk
+public static class Disk
 {
     /// <summary>
     /// The maximum number of bytes per read or write system call. Some kernels do not preempt these calls. Copying 16
@@ -37,7 +37,7 @@ static class Disk
     /// <summary>
     /// Flushes a directory's entries to stable storage. Required after creating, renaming or deleting a file.
     /// </summary>
-    internal static void SyncDirectory(string directory)
+    public static void SyncDirectory(string directory)
     {
         BeforeOperation.Value?.Invoke();
         var descriptor = LibC.Open(directory, LibC.OpenForReading);
@@ -100,7 +100,7 @@ static class Disk
     }
 
     /// <summary>Writes a file atomically, so that a crash leaves either the old or the new content.</summary>
-    internal static void WriteAtomically(string path, ReadOnlyMemory<byte> content)
+    public static void WriteAtomically(string path, ReadOnlyMemory<byte> content)
     {
         var temporaryPath = path + ".tmp";
         Try(path, "cannot be written", () =>
@@ -130,7 +130,7 @@ static class Disk
     /// <summary>
     /// Renames a file within one file system, replacing any existing destination, and makes the rename durable.
     /// </summary>
-    internal static void Rename(string from, string to)
+    public static void Rename(string from, string to)
     {
         Try(to, "cannot rename the file to this path", () => File.Move(from, to, overwrite: true));
         SyncDirectory(Path.GetDirectoryName(to)!);
@@ -184,7 +184,7 @@ static class Disk
         });
 
     /// <summary>Creates a directory that only its owner can access, as etcd does.</summary>
-    internal static void CreateDirectory(string directory)
+    public static void CreateDirectory(string directory)
     {
         if (Directory.Exists(directory))
             return;

@@ -65,6 +65,30 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    public async Task The_migrated_cluster_has_its_own_ID_although_its_token_and_peer_URL_are_the_same()
+    {
+        await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
+        await using var store = LoopbackCluster.Create(Product.Store, 1);
+        await using var migration = new MigrateProcess(
+            etcd[0],
+            store[0],
+            etcd.Token,
+            $"--initial-advertise-peer-urls={etcd[0].PeerUrl}",
+            "--switch"
+        );
+        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        store[0].Start();
+        await store.WaitUntilReadyAsync(Token);
+
+        Assert.NotEqual(await ClusterIdAsync(etcd[0]), await ClusterIdAsync(store[0]));
+
+        static async Task<ulong> ClusterIdAsync(MemberProcess member) =>
+            (await new KV.KVClient(member.Channel).RangeAsync(new() { Key = Text("k") }, cancellationToken: Token))
+                .Header
+                .ClusterId;
+    }
+
+    [Fact]
     public async Task The_copy_restarts_when_compaction_overtakes_it_or_users_change()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);

@@ -261,15 +261,18 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
     /// including lease expiry, with the error "etcdserver: corrupt cluster". Reads, watches and HashKV continue to
     /// work. <c>etcdctl alarm disarm</c> clears the alarm.
     /// </summary>
-    public Task FreezeAsync(bool frozen, CancellationToken cancellationToken)
-    {
-        var action = frozen ? AlarmRequest.Types.AlarmAction.Activate : AlarmRequest.Types.AlarmAction.Deactivate;
-        var request = new AlarmRequest { Action = action, Alarm = AlarmType.Corrupt };
-        return CallAsync(
-            (channel, call) => new MaintenanceClient(channel).AlarmAsync(request, call),
+    public Task FreezeAsync(bool frozen, CancellationToken cancellationToken) =>
+        CallAsync(
+            (channel, call) => new MaintenanceClient(channel).AlarmAsync(FreezeRequest(frozen), call),
             cancellationToken
         );
-    }
+
+    public static AlarmRequest FreezeRequest(bool frozen) =>
+        new()
+        {
+            Action = frozen ? AlarmRequest.Types.AlarmAction.Activate : AlarmRequest.Types.AlarmAction.Deactivate,
+            Alarm = AlarmType.Corrupt,
+        };
 
     Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken) =>
         CallAsync((channel, call) => new KV.KVClient(channel).RangeAsync(request, call), cancellationToken);

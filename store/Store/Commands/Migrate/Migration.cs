@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Store.Config;
 using Store.Node.Bootstrap;
+using Store.Raft;
 using Store.State;
 using Store.Storage;
 
@@ -46,6 +47,14 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     /// <summary>The reason that the copy was restarted, or <c>null</c> during the first attempt.</summary>
     public string? RestartReason { get; private set; }
+
+    /// <summary>
+    /// Returns the new cluster's IDs and its only member. IDs derive from the token and the peer URLs, which are often
+    /// the same as etcd's. The changed token keeps the two clusters distinct, so their members reject each other.
+    /// </summary>
+    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) MembershipOf(
+        ServerOptions member
+    ) => InitialMembership.FromOptions(member with { InitialClusterToken = $"{member.InitialClusterToken}/migrated" });
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -124,7 +133,7 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
     async Task<StagedDataDirectory> CopyAsync(CancellationToken stopping)
     {
         (Cluster, _) = await etcd.GetCurrentRevisionAsync(stopping);
-        var (clusterId, self, members) = InitialMembership.FromOptions(member);
+        var (clusterId, self, members) = MembershipOf(member);
         // This check also removes any data left by an interrupted attempt.
         if (SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
             throw new MigrationException(

@@ -78,7 +78,12 @@ sealed class MigrationException(string message, MigrationFailure reason = Migrat
                 or UnauthorizedAccessException;
 
     public static string Describe(Exception failure) =>
-        failure is RpcException { Status: var status } ? Cause(failure)?.Message ?? status.Detail : failure.Message;
+        failure switch
+        {
+            RpcException { StatusCode: StatusCode.DeadlineExceeded, Status.Detail: "" } => "the request timed out",
+            RpcException { Status: var status } => Cause(failure)?.Message ?? status.Detail,
+            _ => failure.Message,
+        };
 
     public static bool IsTransient(Exception failure) =>
         failure

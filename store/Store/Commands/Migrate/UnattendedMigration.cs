@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Http;
 using Store.Agent;
 using Store.Agent.Startup;
 using Store.Config;
-using Store.Node.Bootstrap;
 using Store.Storage;
 
 namespace Store.Commands.Migrate;
@@ -38,7 +37,7 @@ sealed class UnattendedMigration(
 
     public async Task RunAsync(Uri listen, CancellationToken stopping)
     {
-        var (clusterId, self, _) = InitialMembership.FromOptions(member);
+        var (clusterId, self, _) = Migration.MembershipOf(member);
         if (SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
         {
             log($"{member.DataDirectory} already contains this member's data");
@@ -105,7 +104,8 @@ sealed class UnattendedMigration(
         )
             throw new MigrationException(
                 "the source etcd backs the Kubernetes cluster that runs this pod, so the switchover would make that"
-                    + " cluster read-only; run `store migrate` directly on the etcd node instead",
+                    + " cluster read-only; run `store kubeadm migrate` or `store migrate` on the etcd nodes"
+                    + " instead",
                 MigrationFailure.CircularDependency
             );
     }

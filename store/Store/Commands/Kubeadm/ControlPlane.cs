@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+using Store.History.KubernetesApi;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>
+/// Reads mirror pods and updates kubeadm's configuration through the API server. Every method throws
+/// <see cref="RequestFailedException"/> if a request fails.
+/// </summary>
+sealed class ControlPlane(ApiServer api)
+{
+    const string ConfigMap = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config",
+        ConfigurationKey = "ClusterConfiguration";
+
+    /// <summary>The reasons with which a container waits although nothing has failed.</summary>
+    static readonly string[] StartingReasons = ["PodInitializing", "ContainerCreating"];
+
+    public async Task<KubeadmConfiguration> ReadConfigurationAsync() => ConfigurationOf(await GetAsync(ConfigMap));
+
+    /// <summary>Makes <c>kubeadm upgrade</c> and <c>kubeadm join</c> use the plan's target image.</summary>
+    /// <param name="dryRun">Whether the API server only validates the change.</param>
+    public async Task ConfigureAsync(MigrationPlan plan, bool dryRun)
+    {
+        var current = await GetAsync(ConfigMap);
+        var wanted = ConfigurationOf(current).For(plan);
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject
+            {
+                ["resourceVersion"] = (string?)current["metadata"]?["resourceVersion"],
+                ["annotations"] = new JsonObject { [KubeadmConfiguration.AnnotationName] = wanted.Annotation },
+            },
+            ["data"] = new JsonObject { [ConfigurationKey] = wanted.Text },
+        };
+        var path = dryRun ? $"{ConfigMap}?dryRun=All" : ConfigMap;
+        BodyOf(await api.SendAsync(HttpMethod.Patch, path, patch, ApiServer.MergePatch));
+    }
+
+    /// <summary>
+    /// Returns whether the kubelet has registered the pod, after which it needs no API server to start it.
+    /// </summary>
+    public async Task<bool> HasMirrorPodAsync(EtcdManifest member) =>
+        (await PodsAsync("etcd", member)).Any(pod => (string?)ServerOf(pod)?["image"] == member.Image);
+
+    /// <summary>Returns why the pod cannot reach its gate, or <c>null</c> if nothing has failed so far.</summary>
+    public async Task<string?> FindFailureAsync(TemporaryPod bridge, EtcdManifest member) =>
+        (
+            from pod in await PodsAsync(TemporaryPod.BridgeName, member)
+            where (string?)pod["metadata"]?["annotations"]?[TemporaryPod.IdAnnotation] == bridge.Id
+            from container in Items(pod["status"]?["initContainerStatuses"])
+            let failure = FailureOf(container)
+            where failure is not null
+            select $"this node cannot run {container["image"]} ({container["name"]}: {failure}); check the image's name"
+                + " and the flags in the etcd manifest"
+        ).FirstOrDefault();
+
+    static string? FailureOf(JsonNode container)
+    {
+        var (terminated, waiting) = (
+            container["state"]?["terminated"] ?? container["lastState"]?["terminated"],
+            container["state"]?["waiting"]
+        );
+        var failed =
+            terminated is not null && (int?)terminated["exitCode"] != 0 ? terminated
+            : waiting is not null && !StartingReasons.Contains((string?)waiting["reason"]) ? waiting
+            : null;
+        return failed is null
+            ? null
+            : ((string?)failed["message"] ?? (string?)failed["reason"] ?? "").Trim().Split('\n')[0];
+    }
+
+    /// <summary>Returns the mirror pods of a component that run the given member.</summary>
+    async Task<IEnumerable<JsonNode>> PodsAsync(string component, EtcdManifest member) =>
+        from pod in Items(
+            (await GetAsync($"/api/v1/namespaces/kube-system/pods?labelSelector=component%3D{component}"))["items"]
+        )
+        where pod["metadata"]?["deletionTimestamp"] is null
+        where Items(ServerOf(pod)?["command"]).Any(word => (string?)word == $"--name={member.Name}")
+        select pod;
+
+    static JsonNode? ServerOf(JsonNode pod) =>
+        Items(pod["spec"]?["containers"]).FirstOrDefault(container => (string?)container["name"] == "etcd");
+
+    static KubeadmConfiguration ConfigurationOf(JsonNode configMap) =>
+        new(
+            (string?)configMap["data"]?[ConfigurationKey] ?? "",
+            (string?)configMap["metadata"]?["annotations"]?[KubeadmConfiguration.AnnotationName]
+        );
+
+    static IEnumerable<JsonNode> Items(JsonNode? list) => (list as JsonArray)?.OfType<JsonNode>() ?? [];
+
+    async Task<JsonNode> GetAsync(string path) => BodyOf(await api.GetAsync(path));
+
+    static JsonNode BodyOf(ApiResponse response) =>
+        response is { IsSuccess: true, Body: { } body }
+            ? body
+            : throw new RequestFailedException($"the API server request failed: {response.Message}");
+}

@@ -1,0 +1,135 @@
+using Grpc.Core;
+using Store.Agent;
+using Store.Agent.Members;
+using Store.Commands.Migrate;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.History;
+using static Store.Protocol.Etcdserverpb.Maintenance;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>
+/// Sends requests to one client URL, whichever server listens on it. Every method throws
+/// <see cref="RequestFailedException"/> if the request fails.
+/// </summary>
+sealed class Datastore(MemberOptions options) : IDisposable
+{
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    readonly SemaphoreSlim turn = new(1);
+    MemberClient? client;
+
+    public MemberOptions Options => options;
+
+    public Task<StatusResponse> StatusAsync() =>
+        CallAsync((channel, call) => new MaintenanceClient(channel).StatusAsync(new(), call));
+
+    public async Task<bool> RespondsAsync()
+    {
+        try
+        {
+            await StatusAsync();
+            return true;
+        }
+        catch (RequestFailedException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Completes a linearizable read, which requires a quorum and a member that is not a learner.</summary>
+    public Task RequireServingAsync() =>
+        CallAsync(
+            (channel, call) =>
+                new KV.KVClient(channel).RangeAsync(
+                    new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("health") },
+                    call
+                )
+        );
+
+    /// <summary>Identifies the server. StoreCluster reports an etcd version, but only it has the history API.</summary>
+    public Task<ServerKind> KindAsync() =>
+        InvokeAsync(
+            async (channel, call) =>
+            {
+                try
+                {
+                    await new HistoryService.HistoryServiceClient(channel).BoundsAsync(new(), call);
+                    return ServerKind.StoreCluster;
+                }
+                catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+                {
+                    return ServerKind.Etcd;
+                }
+            }
+        );
+
+    public async Task<IReadOnlyList<Member>> MembersAsync() =>
+        (
+            await CallAsync(
+                (channel, call) =>
+                    new Cluster.ClusterClient(channel).MemberListAsync(new() { Linearizable = true }, call)
+            )
+        ).Members;
+
+    public async Task<Member?> FindMemberAsync(string peerUrl) =>
+        (await MembersAsync()).FirstOrDefault(member => member.PeerURLs.Contains(peerUrl));
+
+    public Task AddLearnerAsync(string peerUrl) =>
+        CallAsync(
+            (channel, call) =>
+                new Cluster.ClusterClient(channel).MemberAddAsync(
+                    new() { PeerURLs = { peerUrl }, IsLearner = true },
+                    call
+                )
+        );
+
+    public Task PromoteAsync(ulong member) =>
+        CallAsync(
+            (channel, call) => new Cluster.ClusterClient(channel).MemberPromoteAsync(new() { ID = member }, call)
+        );
+
+    public Task RemoveAsync(ulong member) =>
+        CallAsync((channel, call) => new Cluster.ClusterClient(channel).MemberRemoveAsync(new() { ID = member }, call));
+
+    /// <summary>Transfers leadership. This client must be connected to the leader.</summary>
+    public Task MoveLeaderAsync(ulong target) =>
+        CallAsync((channel, call) => new MaintenanceClient(channel).MoveLeaderAsync(new() { TargetID = target }, call));
+
+    /// <inheritdoc cref="EtcdSource.FreezeAsync"/>
+    public Task FreezeAsync(bool frozen) =>
+        CallAsync((channel, call) => new MaintenanceClient(channel).AlarmAsync(EtcdSource.FreezeRequest(frozen), call));
+
+    public Task<T> CallAsync<T>(Func<ChannelBase, CallOptions, AsyncUnaryCall<T>> request) =>
+        InvokeAsync((channel, call) => request(channel, call).ResponseAsync);
+
+    async Task<T> InvokeAsync<T>(Func<ChannelBase, CallOptions, Task<T>> request)
+    {
+        await turn.WaitAsync();
+        try
+        {
+            client ??= new(options);
+            return await client.InvokeAsync(
+                (channel, headers) => request(channel, new(headers, DateTime.UtcNow + RequestTimeout)),
+                CancellationToken.None
+            );
+        }
+        catch (BackupException e) when (e.InnerException is RpcException failure)
+        {
+            // A new channel connects immediately, whereas this one would back off while the server is being replaced.
+            client?.Dispose();
+            client = null;
+            throw new RequestFailedException($"{options.Endpoint.Authority}: {MigrationException.Describe(failure)}");
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    public void Dispose()
+    {
+        client?.Dispose();
+        turn.Dispose();
+    }
+}

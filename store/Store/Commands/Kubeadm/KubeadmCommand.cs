@@ -1,0 +1,182 @@
+using System.CommandLine;
+using System.Runtime.InteropServices;
+using Store.Agent.Members;
+using Store.Commands.Migrate;
+using Store.History.KubernetesApi;
+using Store.Node.Versioning;
+using Store.Protocol;
+using Store.Startup;
+using Store.Storage;
+using static Store.Commands.CommandOptions;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>Implements <c>store kubeadm</c>, which replaces the etcd of a kubeadm cluster and reverses that.</summary>
+static class KubeadmCommand
+{
+    const string MigrateDescription = """
+        Replace this node's etcd with StoreCluster.
+        Run the command as root on all control plane nodes at the same time. It checks every node before anything
+        changes, copies the data, replaces the static pods and updates kubeadm's configuration. If it is
+        interrupted, run it again to resume, or run `store kubeadm rollback`.
+        The default credentials are kubeadm's CA and health check client certificate.
+        """;
+
+    const string RollbackDescription = """
+        Return this node to etcd.
+        Run the command as root on all control plane nodes at the same time. It cancels an unfinished migration, or
+        migrates the current data back to etcd. No acknowledged write is lost.
+        """;
+
+    static readonly TimeSpan GateInterval = TimeSpan.FromMilliseconds(50),
+        ApiTimeout = TimeSpan.FromSeconds(10);
+
+    static readonly Option<string> StoreImage = Value(
+            "--image",
+            "IMAGE",
+            "StoreCluster's drop-in image, named REPOSITORY/etcd:TAG (required). Its version must match this program's."
+        ),
+        EtcdImage = Value("--image", "IMAGE", "etcd image to run. Defaults to the image that the migration replaced."),
+        KubernetesDirectory = Value(
+            "--kubernetes-dir",
+            "DIR",
+            "Directory that contains admin.conf and the static pod manifests.",
+            "/etc/kubernetes"
+        ),
+        KubeconfigFile = Value("--kubeconfig", "FILE", "Kubeconfig file. Defaults to admin.conf in --kubernetes-dir.");
+
+    static readonly Option<bool> DryRun = Switch(
+            "--dry-run",
+            "Run only the checks. One of them starts a temporary pod."
+        ),
+        DiscardWrites = Switch(
+            "--discard-writes",
+            "If StoreCluster does not start during the migration, return to etcd's data as of the switchover."
+        );
+
+    public static Command Create()
+    {
+        Option[] common = [DryRun, KubernetesDirectory, KubeconfigFile, .. CredentialOptions.All];
+        var migrate = new Command("migrate", MigrateDescription).WithOptions([StoreImage, .. common]);
+        migrate.SetAction(parsed =>
+        {
+            var image = parsed.GetValue(StoreImage)
+                ?? throw new ConfigurationException("--image is required; it specifies StoreCluster's drop-in image");
+            return RunAsync(
+                parsed,
+                new(ServerKind.StoreCluster, ServerImage.Parse(image), parsed.GetValue(DryRun), DiscardsWrites: false)
+            );
+        });
+        var rollback = new Command("rollback", RollbackDescription).WithOptions([EtcdImage, DiscardWrites, .. common]);
+        rollback.SetAction(parsed =>
+        {
+            var image = parsed.GetValue(EtcdImage) is { } text ? ServerImage.Parse(text) : null;
+            return RunAsync(
+                parsed,
+                new(ServerKind.Etcd, image, parsed.GetValue(DryRun), parsed.GetValue(DiscardWrites))
+            );
+        });
+        return new("kubeadm", "Migrate a kubeadm cluster from etcd to StoreCluster, or back.")
+        {
+            migrate,
+            rollback,
+            CreateGate(),
+        };
+    }
+
+    static async Task<int> RunAsync(ParseResult parsed, MigrationRequest request)
+    {
+        var directory = parsed.GetValue(KubernetesDirectory)!;
+        if (!Environment.IsPrivilegedProcess || !Directory.Exists(Path.Combine(directory, "manifests")))
+            throw new ConfigurationException(
+                $"run this command as root on a kubeadm control plane node, which has {directory}/manifests"
+            );
+        using var signals = new StopSignals();
+        // The migration continues if the SSH connection is lost.
+        using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
+        using var exclusive = Lock(directory);
+        try
+        {
+            using var api = ApiServer.Open(parsed.GetValue(KubeconfigFile) ?? Path.Combine(directory, "admin.conf"));
+            api.Timeout = ApiTimeout;
+            var progress = new Progress(Report, signals.Stopping);
+            await new KubeadmMigration(
+                directory,
+                (manifest, url) => Credentials(parsed, manifest, new(url)),
+                new(api),
+                progress
+            ).RunAsync(request);
+            return 0;
+        }
+        catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
+        {
+            var state = NodeFiles.HasPlan(directory)
+                ? "The migration is unfinished: run `store kubeadm migrate` or `store kubeadm rollback` on all nodes"
+                : "Nothing was changed";
+            return CommandInvoker.Fail(
+                parsed,
+                $"{(e is OperationCanceledException ? "interrupted" : e.Message)}. {state}"
+            );
+        }
+    }
+
+    static FileStream Lock(string directory)
+    {
+        try
+        {
+            var path = Path.Combine(directory, "store-migration.lock");
+            return new(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+        }
+        catch (IOException e)
+        {
+            throw new ConfigurationException($"wait for the other migration command on this node to exit: {e.Message}");
+        }
+    }
+
+    static MemberOptions Credentials(ParseResult parsed, EtcdManifest manifest, Uri url)
+    {
+        var specified = CredentialOptions.Read(parsed, url);
+        if (manifest.Flag("trusted-ca-file") is not { } trusted)
+            return specified;
+        var client = Path.Combine(Path.GetDirectoryName(trusted)!, "healthcheck-client");
+        return specified with
+        {
+            CAFile = specified.CAFile ?? trusted,
+            CertFile = specified.CertFile ?? $"{client}.crt",
+            KeyFile = specified.KeyFile ?? $"{client}.key",
+        };
+    }
+
+    static void Report(string line)
+    {
+        try
+        {
+            Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {line}");
+        }
+        catch (IOException)
+        {
+            // The terminal was closed.
+        }
+    }
+
+    /// <summary>
+    /// Creates the command that holds back a <see cref="TemporaryPod"/> until the migration needs it.
+    /// </summary>
+    static Command CreateGate()
+    {
+        var (directory, id) = (new Argument<string>("data-dir"), new Argument<string>("id"));
+        var gate = new Command("gate", "Wait until the migration opens the gate.") { directory, id };
+        gate.Hidden = true;
+        gate.SetAction(async parsed =>
+        {
+            using var signals = new StopSignals();
+            var (reached, open) = NodeFiles.GateFiles(parsed.GetRequiredValue(directory), parsed.GetRequiredValue(id));
+            Disk.WriteAtomically(reached, System.Text.Encoding.UTF8.GetBytes(ServerVersion.Product));
+            while (!File.Exists(open) && !signals.Stopping.IsCancellationRequested)
+                await Task.Delay(GateInterval, CancellationToken.None);
+            // Success would make the kubelet start the server.
+            return File.Exists(open) ? 0 : 1;
+        });
+        return gate;
+    }
+}

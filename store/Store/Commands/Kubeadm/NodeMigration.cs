@@ -1,0 +1,145 @@
+using Store.Commands.Migrate;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>
+/// Carries out a <see cref="MigrationPlan"/> on one node, starting at whichever <see cref="NodeStage"/> it has reached.
+/// The steps are the same in both directions:
+/// 1. Every node starts its bridge pod, which waits at its gate.
+/// 2. The first node removes the other members and copies the data (<see cref="Switchover"/>). A removed member has no
+///    quorum, so it can never serve a stale linearizable read.
+/// 3. Every node stops its old server, sets the data aside and opens the gate. The other nodes join as learners
+///    (<see cref="Rejoin"/>).
+/// 4. One node at a time, the etcd pod takes over from the bridge pod.
+/// </summary>
+sealed class NodeMigration(NodeContext node)
+{
+    readonly MigrationPlan plan = node.Plan;
+    readonly NodeFiles files = node.Files;
+    readonly Progress progress = node.Progress;
+
+    public async Task RunAsync()
+    {
+        await (node.IsFirst ? SwitchAsync() : new Rejoin(node).RunAsync());
+        await progress.RetryAsync("the cluster to accept writes", () => node.PublishAsync(NodePhase.Serving));
+        if (node.IsFirst)
+        {
+            progress.Step("config", $"setting the etcd image in kubeadm's configuration to {plan.TargetImage}");
+            await progress.RetryAsync("the API server", () => node.ControlPlane.ConfigureAsync(plan, dryRun: false));
+        }
+        await HandOverAsync();
+        files.RemovePlan();
+        progress.Step(
+            "done",
+            $"{node.Self.Name} runs {plan.TargetImage}; its previous data is in"
+                + $" {files.KeptDirectory(plan.Source, plan)}, which you can delete"
+        );
+    }
+
+    /// <summary>Returns the first node to its old server and data.</summary>
+    public async Task CancelAsync()
+    {
+        await RestoreOldServerAsync();
+        // The removed nodes do not join while an earlier command's record announces a switchover.
+        await progress.RetryAsync("the cluster to accept writes", node.Records.WithdrawAsync);
+        files.RemovePlan();
+        progress.Step("done", $"{node.Self.Name} runs {node.Old.Image} with its original data");
+    }
+
+    /// <summary>
+    /// Cancels the migration although the new server has been started, provided that it is not running.
+    /// </summary>
+    public async Task DiscardAsync()
+    {
+        foreach (var member in plan.Nodes)
+        {
+            using var server = node.Connect(member.ClientUrl);
+            if (await server.RespondsAsync())
+                throw new MigrationException(
+                    $"the member on {member.Name} is running; roll back without --discard-writes to keep its data"
+                );
+        }
+        if (!files.HasKeptData(plan))
+            throw new MigrationException($"{files.KeptDirectory(plan.Source, plan)} was deleted; restore a backup");
+        await CancelAsync();
+    }
+
+    async Task SwitchAsync()
+    {
+        // An interrupted copy starts over, because the old server may have accepted writes again in the meantime.
+        if (files.Stage == NodeStage.Preparing || files.Stage == NodeStage.Replacing && !files.HasVerifiedCopy)
+        {
+            await RestoreOldServerAsync();
+            await node.StartBridgeAsync(node.New);
+            await new Switchover(node).RunAsync();
+        }
+        if (files.Stage < NodeStage.Bridged)
+        {
+            await node.RetireOldServerAsync();
+            var bridge = await node.StartBridgeAsync(node.New);
+            progress.Step("start", $"starting {plan.TargetImage} on the copy");
+            files.OpenGate(bridge);
+        }
+        await progress.RetryAsync(
+            $"the new member to serve requests (see {NodeContext.LogsOf(TemporaryPod.BridgeName)})",
+            node.Local.RequireServingAsync
+        );
+        // A snapshot that etcdutl restores includes the alarm that made its source read-only.
+        await progress.RetryAsync("the new member to accept writes", () => node.Local.FreezeAsync(false));
+    }
+
+    async Task RestoreOldServerAsync()
+    {
+        if (files.Stage != NodeStage.Preparing || files.HasKeptData(plan))
+        {
+            progress.Step("restore", $"starting {node.Old.Image} on its original data, which can take 90 s");
+            await ServerProcesses.StopAsync(NodeFiles.EtcdPod, files, node.Old, progress);
+            await ServerProcesses.StopAsync(TemporaryPod.BridgeName, files, node.Old, progress);
+            files.RestoreOldData(plan);
+        }
+        files.RemoveCopy();
+        await progress.RetryAsync($"{node.Old.Image} to accept writes", () => node.Local.FreezeAsync(false));
+    }
+
+    async Task HandOverAsync()
+    {
+        if (files.Stage == NodeStage.Bridged)
+        {
+            // A restart needs no election and keeps the quorum once all nodes have joined and take turns.
+            await node.WaitForOthersAsync("the other nodes", other =>
+                other.Phase < NodePhase.Serving || string.CompareOrdinal(other.Name, node.Self.Name) < 0
+            );
+            progress.Step("handover", "replacing the temporary pod with the etcd pod");
+            await progress.RetryAsync("the leadership transfer", ResignAsync);
+            files.WritePod(NodeFiles.EtcdPod, node.New.Text);
+        }
+        if (files.HasPod(TemporaryPod.BridgeName))
+        {
+            await progress.WaitAsync("the kubelet to register the etcd pod", () =>
+                node.ControlPlane.HasMirrorPodAsync(node.New)
+            );
+            await ServerProcesses.StopAsync(TemporaryPod.BridgeName, files, node.New, progress);
+        }
+        await progress.RetryAsync(
+            $"the etcd pod to serve requests (see {NodeContext.LogsOf("etcd-*")})",
+            node.Local.RequireServingAsync
+        );
+        await progress.RetryAsync("the API server", node.ControlPlane.ReadConfigurationAsync);
+    }
+
+    async Task ResignAsync()
+    {
+        var status = await node.Local.StatusAsync();
+        if (status.Leader != status.Header.MemberId)
+            return;
+        var voters = (await node.Local.MembersAsync()).Where(member => !member.IsLearner && member.ID != status.Leader);
+        foreach (var voter in voters.Where(voter => voter.ClientURLs.Count > 0))
+        {
+            using var other = node.Connect(voter.ClientURLs[0]);
+            if (!await other.RespondsAsync())
+                continue;
+            await node.Local.MoveLeaderAsync(voter.ID);
+            return;
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Store.Commands.Migrate;
+using Store.Config;
+using Store.Storage;
+using Store.Telemetry.Logging;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>Checks, without changing anything, that a node can be migrated.</summary>
+sealed class Preflight(NodeContext node)
+{
+    /// <summary>The space for the new server's WAL and disk reserve.</summary>
+    const long FixedBytes = 1L << 30;
+
+    static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the nodes of the cluster and the server that it runs.</summary>
+    /// <exception cref="RequestFailedException">The local member does not respond.</exception>
+    public static async Task<(ServerKind Server, IReadOnlyList<ControlPlaneNode> Nodes)> DiscoverAsync(
+        Datastore local,
+        EtcdManifest manifest
+    )
+    {
+        var members = await local.MembersAsync();
+        if (members.FirstOrDefault(member => member.IsLearner || member.ClientURLs.Count == 0) is { } joining)
+            throw new RequestFailedException(
+                $"the member at {joining.PeerURLs[0]} has not finished joining; wait for it, or run `etcdctl member"
+                    + $" remove {joining.ID:x}`"
+            );
+        List<ControlPlaneNode> nodes =
+        [
+            .. from member in members
+            select member.PeerURLs.Contains(manifest.PeerUrl)
+                ? new ControlPlaneNode(member.Name, manifest.PeerUrl, manifest.ClientUrl)
+                : new(member.Name, member.PeerURLs[0], member.ClientURLs[0]),
+        ];
+        if (!nodes.Exists(node => node.PeerUrl == manifest.PeerUrl))
+            throw new MigrationException(
+                $"no member has the manifest's peer URL {manifest.PeerUrl}; correct it with `etcdctl member update`"
+            );
+        return (await local.KindAsync(), [.. nodes.OrderBy(node => node.Name, StringComparer.Ordinal)]);
+    }
+
+    /// <summary>Runs all checks, and returns the problems that they found.</summary>
+    public async Task<IReadOnlyList<string>> RunAsync()
+    {
+        List<string?> problems = [CheckFlags()];
+        foreach (var member in node.Plan.Nodes)
+            problems.AddRange(await CheckAsync(() => CheckMemberAsync(member)), await CheckPeerAsync(member));
+        problems.Add(await CheckAsync(CheckDiskAsync));
+        problems.Add(await CheckAsync(CheckConfigurationAsync));
+        return [.. problems.OfType<string>().Distinct(StringComparer.Ordinal)];
+    }
+
+    static async Task<string?> CheckAsync(Func<Task<string?>> check)
+    {
+        try
+        {
+            return await check();
+        }
+        catch (RequestFailedException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>Parses the flags as the member will. The bridge pod performs the same check for etcd.</summary>
+    string? CheckFlags() =>
+        node.Plan.Target == ServerKind.StoreCluster
+        && CommandLine.Parse([.. node.New.Command.Skip(1)], _ => null) is CommandLine.Invalid invalid
+            ? $"StoreCluster rejects the flags in the etcd manifest: {invalid.Message}"
+            : null;
+
+    async Task<string?> CheckMemberAsync(ControlPlaneNode member)
+    {
+        using var server = node.Connect(member.ClientUrl);
+        try
+        {
+            var status = await server.StatusAsync();
+            return status.Errors.Count == 0
+                ? null
+                : $"the cluster reports {string.Join(", ", status.Errors.Select(error => error.Trim()))}; resolve this"
+                    + $" first";
+        }
+        catch (RequestFailedException e)
+        {
+            return $"cannot query the member {member.Name} ({e.Message}); repair or remove it first";
+        }
+    }
+
+    /// <summary>
+    /// Connects as the new member will. Running members keep their connections open for months, so they hide expired
+    /// certificates and new firewall rules until the next restart.
+    /// </summary>
+    async Task<string?> CheckPeerAsync(ControlPlaneNode member)
+    {
+        try
+        {
+            using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = PeerTls() };
+            using var http = new HttpClient(handler) { Timeout = PeerTimeout };
+            using var response = await http.GetAsync(new Uri(new(member.PeerUrl), "/version"), node.Progress.Stopping);
+            return null;
+        }
+        catch (Exception e)
+            when (e
+                    is HttpRequestException
+                        or IOException
+                        or CryptographicException
+                        or TaskCanceledException { InnerException: TimeoutException }
+            )
+        {
+            return $"cannot connect to {member.PeerUrl} with this node's peer certificate"
+                + $" ({e.GetBaseException().Message}); check the firewall, and run `kubeadm certs check-expiration`";
+        }
+    }
+
+    SslClientAuthenticationOptions PeerTls()
+    {
+        var options = new SslClientAuthenticationOptions();
+        if (node.Old.Flag("peer-cert-file") is { } certificate)
+        {
+            var own = X509Certificate2.CreateFromPemFile(certificate, node.Old.Flag("peer-key-file"));
+            options.LocalCertificateSelectionCallback = (_, _, _, _, _) => own;
+        }
+        if (node.Old.Flag("peer-trusted-ca-file") is { } trusted)
+        {
+            options.CertificateChainPolicy = new()
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
+            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(trusted);
+        }
+        return options;
+    }
+
+    async Task<string?> CheckDiskAsync()
+    {
+        // The first node holds a snapshot and the copy at the same time. The old data is kept on every node.
+        var required = (await node.Local.StatusAsync()).DbSize * (node.IsFirst ? 2 : 1) + FixedBytes;
+        var free = Volume.ForPath(node.Old.DataDirectory).FreeBytes;
+        return free >= required
+            ? null
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{node.Old.DataDirectory} has {ByteSize.FormatBinary(free)} of free space, but the migration needs"
+                    + $" {ByteSize.FormatBinary(required)}; free some space, or defragment etcd"
+            );
+    }
+
+    async Task<string?> CheckConfigurationAsync()
+    {
+        await node.ControlPlane.ConfigureAsync(node.Plan, dryRun: true);
+        return null;
+    }
+}

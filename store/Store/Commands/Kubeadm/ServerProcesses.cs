@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Sockets;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>Stops the server of a static pod without waiting for its grace period.</summary>
+static class ServerProcesses
+{
+    /// <summary>
+    /// Removes the pod's manifest and returns when its server has exited. etcd waits several seconds for open watches
+    /// when it shuts down, so the server is killed as soon as it has closed its client port. The closed port also shows
+    /// that the kubelet is terminating the pod and will not restart it. Both servers are crash-safe.
+    /// </summary>
+    public static async Task StopAsync(string pod, NodeFiles files, EtcdManifest member, Progress progress)
+    {
+        var servers = Find(member.DataDirectory);
+        files.RemovePod(pod);
+        await progress.WaitAsync($"the kubelet to stop the {pod} pod", async () =>
+            !servers.Exists(IsRunning) || !await IsListeningAsync(new(member.ClientUrl))
+        );
+        servers.ForEach(Kill);
+        await progress.WaitAsync($"the {pod} pod's server to exit", () => Task.FromResult(!servers.Exists(IsRunning)));
+    }
+
+    /// <summary>Returns the IDs of the processes that serve the data directory.</summary>
+    static List<int> Find(string dataDirectory) =>
+        [
+            .. from directory in Directory.EnumerateDirectories("/proc")
+            let id = int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out var number)
+                ? number
+                : 0
+            let command = id == 0 ? [] : CommandOf(id)
+            where command is [var program, ..] && Path.GetFileName(program) == "etcd"
+            where command.Contains($"--data-dir={dataDirectory}")
+            select id,
+        ];
+
+    /// <summary>A process holds its ports and file locks until its last thread has exited.</summary>
+    static bool IsRunning(int id)
+    {
+        try
+        {
+            return CommandOf(id) is not [] || Directory.GetDirectories($"/proc/{id}/task").Length > 1;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns a process's command line, which is empty once the process has exited.</summary>
+    static string[] CommandOf(int id)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{id}/cmdline").Split('\0', StringSplitOptions.RemoveEmptyEntries);
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
+
+    static void Kill(int id)
+    {
+        try
+        {
+            using var process = Process.GetProcessById(id);
+            process.Kill();
+        }
+        catch (ArgumentException)
+        {
+            // The process has already exited.
+        }
+    }
+
+    static async Task<bool> IsListeningAsync(Uri url)
+    {
+        using var client = new TcpClient();
+        try
+        {
+            await client.ConnectAsync(url.DnsSafeHost, url.Port, CancellationToken.None);
+            return true;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode != SocketError.ConnectionRefused;
+        }
+    }
+}

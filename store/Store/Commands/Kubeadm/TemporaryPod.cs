@@ -1,0 +1,111 @@
+using System.Security.Cryptography;
+using System.Text;
+using YamlDotNet.RepresentationModel;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>A static pod that exists only during a migration.</summary>
+/// <param name="Id">Identifies this version of the pod in its annotation and in its gate files.</param>
+sealed record TemporaryPod(string Name, string Id, string Manifest)
+{
+    public const string BridgeName = "etcd-migration",
+        RestoreName = "etcd-migration-restore",
+        IdAnnotation = "storecluster.io/migration-pod";
+
+    /// <summary>
+    /// Creates the pod that runs the new member while the kubelet replaces the etcd pod.
+    /// </summary>
+    /// <remarks>
+    /// The kubelet creates a static pod's mirror pod before it starts the containers. If the API server has lost its
+    /// storage, each of those requests blocks for 34 s. The bridge pod is therefore created in advance and waits at a
+    /// gate. It also proves that the node can pull and run the image before anything is stopped.
+    /// </remarks>
+    /// <param name="member">The manifest of the new member.</param>
+    public static TemporaryPod Bridge(MigrationPlan plan, EtcdManifest member)
+    {
+        var id = "bridge-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(member.Text)))[..12];
+        // A member that is being rolled back may have flags that the other server does not accept.
+        YamlNode[] checks = plan is { Target: ServerKind.Etcd, Source: ServerKind.StoreCluster }
+            ?
+            [
+                Container(member, "check-flags", member.Image, [.. member.Command, "--version"]),
+                Container(member, "check-etcdutl", member.Image, ["etcdutl", "version"]),
+            ]
+            : [];
+        var server = Container(member, "etcd", member.Image, member.Command);
+        return Create(member, BridgeName, id, [.. checks, Gate(plan, member, id)], server);
+    }
+
+    /// <summary>
+    /// Creates the pod that restores a snapshot with etcd's own etcdutl. The pod reaches its gate when the restore is
+    /// complete.
+    /// </summary>
+    public static TemporaryPod Restore(MigrationPlan plan, EtcdManifest member, NodeFiles files, string id)
+    {
+        string[] restore =
+        [
+            "etcdutl",
+            "snapshot",
+            "restore",
+            files.Snapshot,
+            $"--data-dir={files.Staged}",
+            $"--name={member.Name}",
+            $"--initial-advertise-peer-urls={member.PeerUrl}",
+            $"--initial-cluster={member.Name}={member.PeerUrl}",
+            $"--initial-cluster-token={id}",
+        ];
+        return Create(
+            member,
+            RestoreName,
+            id,
+            [Container(member, "restore", member.Image, restore)],
+            Gate(plan, member, id)
+        );
+    }
+
+    static YamlMappingNode Gate(MigrationPlan plan, EtcdManifest member, string id) =>
+        Container(member, "gate", plan.StoreImage.ToString(), ["store", "kubeadm", "gate", member.DataDirectory, id]);
+
+    static YamlMappingNode Container(EtcdManifest member, string name, string image, IEnumerable<string> command)
+    {
+        var (_, container) = member.Edit();
+        // The kubelet would reject a pod whose host ports or resource requests do not fit next to those of the etcd
+        // pod.
+        foreach (var field in (string[])["livenessProbe", "readinessProbe", "startupProbe", "ports", "resources"])
+            container.Children.Remove(field);
+        container.Children["name"] = name;
+        container.Children["image"] = image;
+        container.Children["terminationMessagePolicy"] = "FallbackToLogsOnError";
+        EtcdManifest.SetCommand(container, command);
+        return container;
+    }
+
+    static TemporaryPod Create(
+        EtcdManifest member,
+        string name,
+        string id,
+        YamlNode[] initContainers,
+        YamlNode container
+    )
+    {
+        var (pod, _) = member.Edit();
+        // The pod has none of the etcd pod's labels, so that kubeadm does not treat it as a member.
+        pod.Children["metadata"] = new YamlMappingNode
+        {
+            { "name", name },
+            { "namespace", "kube-system" },
+            {
+                "labels",
+                new YamlMappingNode { { "component", BridgeName } }
+            },
+            {
+                "annotations",
+                new YamlMappingNode { { IdAnnotation, Yaml.Quoted(id) } }
+            },
+        };
+        var spec = (YamlMappingNode)pod["spec"];
+        spec.Children["initContainers"] = new YamlSequenceNode(initContainers);
+        spec.Children["containers"] = new YamlSequenceNode(container);
+        return new(name, id, Yaml.Format(pod));
+    }
+}

@@ -1,0 +1,84 @@
+using Store.Commands.Kubeadm;
+using Store.Commands.Migrate;
+using Store.Protocol;
+using Xunit;
+using static Store.Server.Tests.KubeadmSamples;
+
+namespace Store.Server.Tests;
+
+/// <summary>Tests the manifests and the configuration that a kubeadm migration writes.</summary>
+public sealed class KubeadmManifestTests
+{
+    [Fact]
+    public void Changing_the_image_translates_the_flags_and_preserves_everything_else()
+    {
+        var migrated = new EtcdManifest(Manifest()).WithImage(StoreCluster);
+
+        Assert.Equal("InitialCorruptCheck=true", migrated.Flag("feature-gates"));
+        Assert.Equal("5s", migrated.Flag("watch-progress-notify-interval"));
+        Assert.Equal(Manifest(), migrated.WithImage(Etcd).Text);
+    }
+
+    [Fact]
+    public void A_joining_member_can_never_bootstrap_a_cluster()
+    {
+        var original = new EtcdManifest(Manifest().Replace("- --name", "- --initial-cluster-state=new\n    - --name"));
+
+        var joining = original.Joining([new("cp2", "https://b", ""), new("cp1", "https://a", "")]);
+
+        Assert.Equal(
+            ["--initial-cluster=cp1=https://a,cp2=https://b", "--initial-cluster-state=existing"],
+            joining.Command.Where(word => word.StartsWith("--initial-cluster", StringComparison.Ordinal))
+        );
+    }
+
+    [Fact]
+    public void The_bridge_pod_can_run_next_to_the_etcd_pod()
+    {
+        var pod = Yaml.Parse(
+            TemporaryPod.Bridge(Plan(), new EtcdManifest(Manifest()).WithImage(StoreCluster)).Manifest
+        );
+
+        var server = Assert.Single(pod.Items("spec", "containers"));
+        Assert.Null(server.Find("ports"));
+        Assert.NotEmpty(server.Items("env"));
+        Assert.NotEqual("etcd", pod.Text("metadata", "labels", "component"));
+    }
+
+    [Theory]
+    [InlineData("kind: Pod", "kind: [")]
+    [InlineData("- etcd\n", "- sh\n")]
+    [InlineData("--name=cp2", "--config-file=/etc/etcd.yaml")]
+    [InlineData("--name=cp2", "--name=cp2\n    - --wal-dir=/wal")]
+    [InlineData(" path: /var/lib/etcd", " path: /mnt/etcd")]
+    public void A_manifest_whose_data_cannot_be_located_is_rejected(string original, string replacement) =>
+        Assert.Throws<MigrationException>(() => new EtcdManifest(Manifest().Replace(original, replacement)));
+
+    [Theory]
+    [InlineData("localhost/store:3.7.1-0")]
+    [InlineData("localhost/etcd:dev")]
+    [InlineData("localhost/etcd")]
+    [InlineData("etcd:3.7.1-0")]
+    public void An_image_that_kubeadm_cannot_configure_is_rejected(string image) =>
+        Assert.Throws<ConfigurationException>(() => ServerImage.Parse(image));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("    imageTag: 3.5.30-0\n")]
+    public void A_rollback_restores_the_settings_that_the_migration_replaced(string settings)
+    {
+        var text = $"etcd:\n  local:\n    dataDir: /var/lib/etcd\n{settings}kind: ClusterConfiguration\n";
+
+        var migrated = new KubeadmConfiguration(text, null).For(Plan());
+
+        var local = Yaml.Parse(migrated.Text).Find("etcd", "local");
+        Assert.Equal(StoreCluster, new(local.Text("imageRepository")!, local.Text("imageTag")!));
+        Assert.Equal(migrated, migrated.For(Plan()));
+        Assert.Equal(Etcd, migrated.Previous?.Image);
+        Assert.Equal(text, migrated.For(Plan().WithTarget(ServerKind.Etcd, null)).Text);
+        Assert.Contains(
+            "3.6.5-0",
+            migrated.For(Plan().WithTarget(ServerKind.Etcd, Etcd with { Tag = "3.6.5-0" })).Text
+        );
+    }
+}
