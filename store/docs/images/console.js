@@ -48,7 +48,7 @@ async function generateLoad(seconds) {
   const browser = await puppeteer.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
   try {
     const page = await browser.newPage();
-    await page.setViewport({ width: 1280, height: 668, deviceScaleFactor: 1.5 });
+    await page.setViewport({ width: 1280, height: 646, deviceScaleFactor: 1.5 });
     await page.goto(`${store}/console/`);
     await generateLoad(10);
     await remove(objectsIn('blog')[0]);

@@ -52,8 +52,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await shows('changed');
   await toggle('Deletions only');
   await hides('changed');
-  const value = async () =>
-    Buffer.from((await post('kv/range', { key: base64('/app/color') }, token)).kvs?.[0].value ?? '', 'base64').toString();
+  const value = async () => atob((await post('kv/range', { key: base64('/app/color') }, token)).kvs?.[0].value ?? '');
   await click('Undo');
   await shows('restore 1');
   await click('Apply changes');
@@ -332,7 +331,8 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   assert.ok((await countLarge()) === 0, 'all revisions are undone');
 
   // Cross-site requests are rejected. The browser treats 127.0.0.1 and localhost as different sites.
-  const evil = http.createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<h1>Kittens</h1>'))
+  const evil = http
+    .createServer((_, response) => response.setHeader('Content-Type', 'text/html').end('<h1>Kittens</h1>'))
     .listen(0, '127.0.0.1');
   await new Promise(done => evil.once('listening', done));
   await page.goto(`http://127.0.0.1:${evil.address().port}/`);
