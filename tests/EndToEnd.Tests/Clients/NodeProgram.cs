@@ -9,10 +9,16 @@ static class NodeProgram
     /// <param name="sources">The program's directory, relative to this project.</param>
     /// <param name="name">The directory in out/. Tests that can run concurrently need different names.</param>
     /// <returns>The directory that contains the installed copy.</returns>
-    public static async Task<string> InstallAsync(string sources, CancellationToken cancellationToken, string? name = null)
+    public static async Task<string> InstallAsync(
+        string sources,
+        CancellationToken cancellationToken,
+        string? name = null
+    )
     {
         var directory = Directory
-            .CreateDirectory(Path.Combine(Binaries.RepositoryRoot, "out", name ?? Path.GetFileName(sources).ToLowerInvariant()))
+            .CreateDirectory(
+                Path.Combine(Binaries.RepositoryRoot, "out", name ?? Path.GetFileName(sources).ToLowerInvariant())
+            )
             .FullName;
         foreach (var file in Directory.GetFiles(Path.Combine(Binaries.RepositoryRoot, "tests/EndToEnd.Tests", sources)))
             File.Copy(file, Path.Combine(directory, Path.GetFileName(file)), overwrite: true);
