@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesRestore;
