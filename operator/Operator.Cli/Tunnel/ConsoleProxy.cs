@@ -184,7 +184,7 @@ sealed partial class ConsoleProxy : IDisposable
             : null;
     }
 
-    [GeneratedRegex(@"^/console/[\w.-]*$")]
+    [GeneratedRegex(@"^/console/[\w.-]*$", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
     private static partial Regex PagePath();
 
     /// <summary>Finds an unused port, because HttpListener cannot select one automatically.</summary>

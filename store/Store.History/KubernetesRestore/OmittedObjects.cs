@@ -6,7 +6,7 @@ using Store.State;
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// Decides which objects are not restored. Having an owner is not a sufficient reason: an operator recreates its Secret,
+/// Decides which objects are not restored. An owner is not a sufficient reason: an operator recreates its Secret,
 /// but not the password in it.
 /// </summary>
 static class OmittedObjects
