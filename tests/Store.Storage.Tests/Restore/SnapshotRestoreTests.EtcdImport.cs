@@ -1,4 +1,3 @@
-using Store.Raft;
 using Store.State;
 using Xunit;
 
