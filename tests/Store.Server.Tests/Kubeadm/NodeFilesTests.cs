@@ -1,4 +1,5 @@
 using Store.Commands.Kubeadm;
+using Store.Commands.Migrate;
 using Store.Storage;
 using Xunit;
 
@@ -62,14 +63,17 @@ public sealed class NodeFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_plan_does_not_survive_kubeadm_reset()
+    public void A_plan_survives_an_unmounted_disk_but_not_kubeadm_reset()
     {
         Prepare();
-        Assert.False(Files.IsAbandoned);
+        Files.WritePod(TemporaryPod.Bridge(Plan, new(Plan.Manifest)));
+        Assert.False(Files.IsAbandoned());
 
         Directory.Delete(Data, recursive: true);
+        Assert.Throws<MigrationException>(() => Files.IsAbandoned());
 
-        Assert.True(Files.IsAbandoned);
+        Directory.Delete(Path.Combine(root, "manifests"), recursive: true);
+        Assert.True(Files.IsAbandoned());
     }
 
     public void Dispose() => Directory.Delete(root, recursive: true);

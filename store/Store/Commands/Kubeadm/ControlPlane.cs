@@ -39,14 +39,17 @@ sealed class ControlPlane(ApiServer api)
     /// <summary>
     /// Returns whether the kubelet has registered the pod, after which it needs no API server to start it.
     /// </summary>
-    public async Task<bool> HasMirrorPodAsync(EtcdManifest member) =>
-        (await PodsAsync("etcd", member)).Any(pod => (string?)ServerOf(pod)?["image"] == member.Image);
+    public async Task<bool> HasMirrorPodAsync(string component, string id, EtcdManifest member) =>
+        (await PodsAsync(component, member)).Any(pod => IdOf(pod) == id);
+
+    public async Task<bool> IsBridgeRunningAsync(EtcdManifest member) =>
+        (await PodsAsync(TemporaryPod.BridgeName, member)).Any(pod => (string?)pod["status"]?["phase"] == "Running");
 
     /// <summary>Returns why the pod cannot reach its gate, or <c>null</c> if nothing has failed so far.</summary>
     public async Task<string?> FindFailureAsync(TemporaryPod bridge, EtcdManifest member) =>
         (
             from pod in await PodsAsync(TemporaryPod.BridgeName, member)
-            where (string?)pod["metadata"]?["annotations"]?[TemporaryPod.IdAnnotation] == bridge.Id
+            where IdOf(pod) == bridge.Id
             from container in Items(pod["status"]?["initContainerStatuses"])
             let failure = FailureOf(container)
             where failure is not null
@@ -77,6 +80,8 @@ sealed class ControlPlane(ApiServer api)
         where pod["metadata"]?["deletionTimestamp"] is null
         where Items(ServerOf(pod)?["command"]).Any(word => (string?)word == $"--name={member.Name}")
         select pod;
+
+    static string? IdOf(JsonNode pod) => (string?)pod["metadata"]?["annotations"]?[TemporaryPod.IdAnnotation];
 
     static JsonNode? ServerOf(JsonNode pod) =>
         Items(pod["spec"]?["containers"]).FirstOrDefault(container => (string?)container["name"] == "etcd");

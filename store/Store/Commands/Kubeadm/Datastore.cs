@@ -24,11 +24,11 @@ sealed class Datastore(MemberOptions options) : IDisposable
     public Task<StatusResponse> StatusAsync() =>
         CallAsync((channel, call) => new MaintenanceClient(channel).StatusAsync(new(), call));
 
-    public async Task<bool> RespondsAsync()
+    public async Task<bool> IsServingAsync()
     {
         try
         {
-            await StatusAsync();
+            await RequireServingAsync();
             return true;
         }
         catch (RequestFailedException)

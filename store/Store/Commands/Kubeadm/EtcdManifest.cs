@@ -1,3 +1,4 @@
+using System.Globalization;
 using Store.Commands.Migrate;
 using YamlDotNet.RepresentationModel;
 
@@ -46,6 +47,12 @@ sealed class EtcdManifest
     public string PeerUrl { get; }
     public string ClientUrl { get; }
 
+    /// <summary>The database size, in bytes, above which etcd rejects writes.</summary>
+    public long EtcdQuota =>
+        long.TryParse(Flag("quota-backend-bytes"), CultureInfo.InvariantCulture, out var bytes) && bytes != 0
+            ? (bytes < 0 ? long.MaxValue : bytes)
+            : 2L << 30;
+
     /// <summary>Returns the value of a flag, or <c>null</c> if it is not set. The last occurrence wins.</summary>
     public string? Flag(string name) =>
         Command.LastOrDefault(word => word.StartsWith($"--{name}=", StringComparison.Ordinal))?.Split('=', 2)[1];
@@ -67,6 +74,16 @@ sealed class EtcdManifest
                 ? to + word[from.Length..]
                 : word;
         }
+    }
+
+    public EtcdManifest WithAnnotation(string name, string value)
+    {
+        var (pod, _) = Edit();
+        var metadata = (YamlMappingNode)pod["metadata"];
+        var annotations = metadata.Find("annotations") as YamlMappingNode ?? [];
+        annotations.Children[name] = Yaml.Quoted(value);
+        metadata.Children["annotations"] = annotations;
+        return new(Yaml.Format(pod));
     }
 
     /// <summary>Returns the manifest of a member that joins a running cluster.</summary>

@@ -51,31 +51,21 @@ static class KubeadmCommand
         ),
         DiscardWrites = Switch(
             "--discard-writes",
-            "If StoreCluster does not start during the migration, return to etcd's data as of the switchover."
+            "If the other command's new server does not start, return to the data as of its switchover."
         );
 
     public static Command Create()
     {
-        Option[] common = [DryRun, KubernetesDirectory, KubeconfigFile, .. CredentialOptions.All];
+        Option[] common = [DryRun, DiscardWrites, KubernetesDirectory, KubeconfigFile, .. CredentialOptions.All];
         var migrate = new Command("migrate", MigrateDescription).WithOptions([StoreImage, .. common]);
         migrate.SetAction(parsed =>
         {
             var image = parsed.GetValue(StoreImage)
                 ?? throw new ConfigurationException("--image is required; it specifies StoreCluster's drop-in image");
-            return RunAsync(
-                parsed,
-                new(ServerKind.StoreCluster, ServerImage.Parse(image), parsed.GetValue(DryRun), DiscardsWrites: false)
-            );
+            return RunAsync(parsed, ServerKind.StoreCluster, image);
         });
-        var rollback = new Command("rollback", RollbackDescription).WithOptions([EtcdImage, DiscardWrites, .. common]);
-        rollback.SetAction(parsed =>
-        {
-            var image = parsed.GetValue(EtcdImage) is { } text ? ServerImage.Parse(text) : null;
-            return RunAsync(
-                parsed,
-                new(ServerKind.Etcd, image, parsed.GetValue(DryRun), parsed.GetValue(DiscardWrites))
-            );
-        });
+        var rollback = new Command("rollback", RollbackDescription).WithOptions([EtcdImage, .. common]);
+        rollback.SetAction(parsed => RunAsync(parsed, ServerKind.Etcd, parsed.GetValue(EtcdImage)));
         return new("kubeadm", "Migrate a kubeadm cluster from etcd to StoreCluster, or back.")
         {
             migrate,
@@ -84,8 +74,14 @@ static class KubeadmCommand
         };
     }
 
-    static async Task<int> RunAsync(ParseResult parsed, MigrationRequest request)
+    static async Task<int> RunAsync(ParseResult parsed, ServerKind target, string? image)
     {
+        var request = new MigrationRequest(
+            target,
+            image is null ? null : ServerImage.Parse(image),
+            parsed.GetValue(DryRun),
+            parsed.GetValue(DiscardWrites)
+        );
         var directory = parsed.GetValue(KubernetesDirectory)!;
         if (!Environment.IsPrivilegedProcess || !Directory.Exists(Path.Combine(directory, "manifests")))
             throw new ConfigurationException(
@@ -95,6 +91,7 @@ static class KubeadmCommand
         // The migration continues if the SSH connection is lost.
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
         using var exclusive = Lock(directory);
+        var wasUnfinished = NodeFiles.HasPlan(directory);
         try
         {
             using var api = ApiServer.Open(parsed.GetValue(KubeconfigFile) ?? Path.Combine(directory, "admin.conf"));
@@ -112,6 +109,7 @@ static class KubeadmCommand
         {
             var state = NodeFiles.HasPlan(directory)
                 ? "The migration is unfinished: run `store kubeadm migrate` or `store kubeadm rollback` on all nodes"
+                : wasUnfinished ? "The unfinished migration was completed first, and this node runs its image"
                 : "Nothing was changed";
             return CommandInvoker.Fail(
                 parsed,

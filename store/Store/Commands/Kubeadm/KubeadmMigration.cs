@@ -41,7 +41,7 @@ sealed class KubeadmMigration(
         if (NodeFiles.ReadPlan(kubernetesDirectory) is not { } plan)
             return null;
         var files = new NodeFiles(kubernetesDirectory, new EtcdManifest(plan.Manifest).DataDirectory);
-        if (!files.IsAbandoned)
+        if (!files.IsAbandoned())
             return plan;
         files.RemovePlan();
         return null;
@@ -58,10 +58,12 @@ sealed class KubeadmMigration(
             var hasStarted = node.Files.Stage >= NodeStage.Bridged;
             if (isReversed && node.IsFirst && (!hasStarted || request.DiscardsWrites))
             {
-                await (hasStarted ? new NodeMigration(node).DiscardAsync() : new NodeMigration(node).CancelAsync());
+                await new NodeMigration(node).CancelAsync();
                 return false;
             }
-            if (hasStarted)
+            if (hasStarted && isReversed && request.DiscardsWrites)
+                await new Rejoin(node).DiscardAsync();
+            else if (hasStarted)
             {
                 progress.Step("resume", $"completing the migration to {plan.TargetImage}");
                 await new NodeMigration(node).RunAsync();
@@ -124,7 +126,12 @@ sealed class KubeadmMigration(
         node.Files.WritePlan(node.Plan);
         try
         {
-            await node.StartBridgeAsync(node.IsFirst ? node.New : Rejoin.ExpectedManifest(node));
+            var bridge = await node.StartBridgeAsync(node.IsFirst ? node.New : Rejoin.ExpectedManifest(node));
+            await node.Progress.WaitAsync(
+                $"the mirror pod of {bridge.Name}, which an admission policy may reject (see the kubelet's log)",
+                () => node.ControlPlane.HasMirrorPodAsync(TemporaryPod.BridgeName, bridge.Id, node.New),
+                ResponseTimeout
+            );
         }
         catch
         {

@@ -120,7 +120,14 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
     /// <summary>
     /// Returns whether the plan outlived its data, which happens when <c>kubeadm reset</c> empties the data directory.
     /// </summary>
-    public bool IsAbandoned => !Directory.Exists(work);
+    /// <exception cref="MigrationException">The data is missing, although the node has not been reset.</exception>
+    public bool IsAbandoned() =>
+        !Directory.Exists(work)
+        && (
+            HasPod(TemporaryPod.BridgeName)
+                ? throw new MigrationException($"{work} does not exist; mount the disk of {dataDirectory}")
+                : true
+        );
 
     public bool HasPod(string name) => File.Exists(ManifestPath(kubernetesDirectory, name));
 
@@ -211,6 +218,14 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
         Remove(KeptDirectory(plan.Source, plan));
         if (hasStarted && Directory.Exists(StagedMember))
             Move(StagedMember, Path.Combine(KeptDirectory(plan.Target, plan), "member"));
+    }
+
+    /// <summary>Reverses <see cref="OpenGate"/> on a node that joined. No server may be running.</summary>
+    public void SetAsideNewData(MigrationPlan plan)
+    {
+        if (Directory.Exists(member))
+            Move(member, Path.Combine(KeptDirectory(plan.Target, plan), "member"));
+        Array.ForEach(OpenGates, RemoveFile);
     }
 
     string KeptMember(MigrationPlan plan) => Path.Combine(KeptDirectory(plan.Source, plan), "member");

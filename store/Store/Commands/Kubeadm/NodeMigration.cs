@@ -1,4 +1,5 @@
 using Store.Commands.Migrate;
+using Store.Protocol.Etcdserverpb;
 
 namespace Store.Commands.Kubeadm;
 
@@ -28,40 +29,43 @@ sealed class NodeMigration(NodeContext node)
             await progress.RetryAsync("the API server", () => node.ControlPlane.ConfigureAsync(plan, dryRun: false));
         }
         await HandOverAsync();
-        files.RemovePlan();
-        progress.Step(
-            "done",
-            $"{node.Self.Name} runs {plan.TargetImage}; its previous data is in"
-                + $" {files.KeptDirectory(plan.Source, plan)}, which you can delete"
-        );
+        await FinishAsync($"{plan.TargetImage}; its previous data is in {files.KeptDirectory(plan.Source, plan)}");
     }
 
     /// <summary>Returns the first node to its old server and data.</summary>
     public async Task CancelAsync()
     {
+        if (files.Stage >= NodeStage.Bridged)
+            await RequireNoQuorumAsync();
         await RestoreOldServerAsync();
         // The removed nodes do not join while an earlier command's record announces a switchover.
         await progress.RetryAsync("the cluster to accept writes", node.Records.WithdrawAsync);
-        files.RemovePlan();
-        progress.Step("done", $"{node.Self.Name} runs {node.Old.Image} with its original data");
+        await FinishAsync($"{node.Old.Image} with its original data");
     }
 
-    /// <summary>
-    /// Cancels the migration although the new server has been started, provided that it is not running.
-    /// </summary>
-    public async Task DiscardAsync()
+    /// <summary>Prevents the old data from starting next to a new cluster that works.</summary>
+    async Task RequireNoQuorumAsync()
     {
         foreach (var member in plan.Nodes)
         {
             using var server = node.Connect(member.ClientUrl);
-            if (await server.RespondsAsync())
+            if (await server.IsServingAsync())
                 throw new MigrationException(
-                    $"the member on {member.Name} is running; roll back without --discard-writes to keep its data"
+                    $"the new member on {member.Name} serves requests; omit --discard-writes to keep its data"
                 );
         }
         if (!files.HasKeptData(plan))
             throw new MigrationException($"{files.KeptDirectory(plan.Source, plan)} was deleted; restore a backup");
-        await CancelAsync();
+    }
+
+    async Task FinishAsync(string result)
+    {
+        IReadOnlyList<Member> members = [];
+        await progress.RetryAsync("the member list", async () => members = await node.Local.MembersAsync());
+        files.RemovePlan();
+        progress.Step("done", $"{node.Self.Name} runs {result}");
+        foreach (var missing in plan.Nodes.Where(other => !members.Any(member => !member.IsLearner && member.Name == other.Name)))
+            progress.Step("warning", $"{missing.Name} has not joined yet; make sure that this command completes there");
     }
 
     async Task SwitchAsync()
@@ -103,28 +107,39 @@ sealed class NodeMigration(NodeContext node)
 
     async Task HandOverAsync()
     {
-        if (files.Stage == NodeStage.Bridged)
-        {
-            // A restart needs no election and keeps the quorum once all nodes have joined and take turns.
-            await node.WaitForOthersAsync("the other nodes", other =>
-                other.Phase < NodePhase.Serving || string.CompareOrdinal(other.Name, node.Self.Name) < 0
-            );
-            progress.Step("handover", "replacing the temporary pod with the etcd pod");
-            await progress.RetryAsync("the leadership transfer", ResignAsync);
-            files.WritePod(NodeFiles.EtcdPod, node.New.Text);
-        }
-        if (files.HasPod(TemporaryPod.BridgeName))
-        {
-            await progress.WaitAsync("the kubelet to register the etcd pod", () =>
-                node.ControlPlane.HasMirrorPodAsync(node.New)
-            );
-            await ServerProcesses.StopAsync(TemporaryPod.BridgeName, files, node.New, progress);
-        }
+        // After a reboot, the etcd pod may have taken over already.
+        var hasTakenOver =
+            files.Stage == NodeStage.HandingOver
+            && (!files.HasPod(TemporaryPod.BridgeName) || ServerProcesses.IsOnlyEtcdPodRunning(node.New));
+        if (!hasTakenOver)
+            await RegisterEtcdPodAsync();
+        // The etcd pod's container starts within a second, and fails if the bridge pod still holds the ports.
+        await ServerProcesses.KillAsync(TemporaryPod.BridgeName, files, node.New, progress);
         await progress.RetryAsync(
-            $"the etcd pod to serve requests (see {NodeContext.LogsOf("etcd-*")})",
+            $"the etcd pod to serve requests (see {NodeContext.LogsOf("etcd")})",
             node.Local.RequireServingAsync
         );
         await progress.RetryAsync("the API server", node.ControlPlane.ReadConfigurationAsync);
+    }
+
+    async Task RegisterEtcdPodAsync()
+    {
+        // A restart needs no election and keeps the quorum once all nodes have joined and take turns.
+        await node.WaitForOthersAsync("the other nodes", other =>
+            other.Phase < NodePhase.Serving || string.CompareOrdinal(other.Name, node.Self.Name) < 0
+        );
+        // The status shows that the kubelet has recovered from the switchover, as have the leader election leases.
+        await progress.WaitAsync("the kubelet to report the pod's status", () =>
+            node.ControlPlane.IsBridgeRunningAsync(node.New)
+        );
+        progress.Step("handover", "replacing the temporary pod with the etcd pod");
+        await progress.RetryAsync("the leadership transfer", ResignAsync);
+        // A new annotation makes it a new pod, without the restart backoff that an interrupted handover has built up.
+        var id = $"{Guid.NewGuid():N}";
+        files.WritePod(NodeFiles.EtcdPod, node.New.WithAnnotation(TemporaryPod.IdAnnotation, id).Text);
+        await progress.WaitAsync("the kubelet to register the etcd pod", () =>
+            node.ControlPlane.HasMirrorPodAsync(NodeFiles.EtcdPod, id, node.New)
+        );
     }
 
     async Task ResignAsync()
@@ -136,7 +151,7 @@ sealed class NodeMigration(NodeContext node)
         foreach (var voter in voters.Where(voter => voter.ClientURLs.Count > 0))
         {
             using var other = node.Connect(voter.ClientURLs[0]);
-            if (!await other.RespondsAsync())
+            if (!await other.IsServingAsync())
                 continue;
             await node.Local.MoveLeaderAsync(voter.ID);
             return;

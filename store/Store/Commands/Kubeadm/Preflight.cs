@@ -51,9 +51,18 @@ sealed class Preflight(NodeContext node)
         foreach (var member in node.Plan.Nodes)
             problems.AddRange(await CheckAsync(() => CheckMemberAsync(member)), await CheckPeerAsync(member));
         problems.Add(await CheckAsync(CheckDiskAsync));
+        if (node.Plan.Target == ServerKind.Etcd)
+            problems.Add(await CheckAsync(async () => CheckQuota(node.New, (await node.Local.StatusAsync()).DbSize)));
         problems.Add(await CheckAsync(CheckConfigurationAsync));
         return [.. problems.OfType<string>().Distinct(StringComparer.Ordinal)];
     }
+
+    /// <summary>Returns the problem if etcd would reject writes to a database of this size, or <c>null</c>.</summary>
+    public static string? CheckQuota(EtcdManifest etcd, long databaseBytes) =>
+        databaseBytes < etcd.EtcdQuota * 0.9
+            ? null
+            : $"the database ({ByteSize.FormatBinary(databaseBytes)}) is too large for etcd's quota"
+                + $" ({ByteSize.FormatBinary(etcd.EtcdQuota)}); raise --quota-backend-bytes in the etcd manifests";
 
     static async Task<string?> CheckAsync(Func<Task<string?>> check)
     {

@@ -57,6 +57,19 @@ sealed class Rejoin(NodeContext node)
         return isMember;
     }
 
+    /// <summary>Abandons the new server once the first node has returned to the old one.</summary>
+    public async Task DiscardAsync()
+    {
+        await progress.WaitAsync(
+            $"{plan.First.Name} to run {node.Old.Image} again",
+            async () => await cluster.KindAsync() == plan.Source,
+            Timeout.InfiniteTimeSpan
+        );
+        await ServerProcesses.StopAsync(NodeFiles.EtcdPod, node.Files, node.New, progress);
+        await ServerProcesses.StopAsync(TemporaryPod.BridgeName, node.Files, node.New, progress);
+        node.Files.SetAsideNewData(plan);
+    }
+
     async Task LeaveAsync()
     {
         if (node.Files.Stage == NodeStage.Preparing)
@@ -84,7 +97,12 @@ sealed class Rejoin(NodeContext node)
     {
         await progress.WaitAsync(
             $"{plan.First.Name} to run {plan.TargetImage}",
-            async () => await cluster.KindAsync() == plan.Target && !await IsSwitchingAsync(),
+            async () =>
+            {
+                // A learner that an interrupted command left behind would block the other nodes.
+                await RemoveStaleMemberAsync();
+                return await cluster.KindAsync() == plan.Target && !await IsSwitchingAsync();
+            },
             Timeout.InfiniteTimeSpan
         );
         // etcd allows only one learner at a time.
@@ -104,9 +122,7 @@ sealed class Rejoin(NodeContext node)
     /// <returns>All members, including this one.</returns>
     async Task<List<ControlPlaneNode>> RequestMembershipAsync()
     {
-        // The gate is still closed, so a member with this address has no data and is left from an earlier attempt.
-        if (await cluster.FindMemberAsync(node.Self.PeerUrl) is { } stale)
-            await cluster.RemoveAsync(stale.ID);
+        await RemoveStaleMemberAsync();
         await cluster.AddLearnerAsync(node.Self.PeerUrl);
         return
         [
@@ -114,6 +130,13 @@ sealed class Rejoin(NodeContext node)
             select plan.Nodes.FirstOrDefault(known => member.PeerURLs.Contains(known.PeerUrl))
                 ?? new(member.Name is "" ? $"{member.ID:x}" : member.Name, member.PeerURLs[0], ""),
         ];
+    }
+
+    /// <summary>Removes the member with this node's address, which has no data while the gate is closed.</summary>
+    async Task RemoveStaleMemberAsync()
+    {
+        if (await cluster.FindMemberAsync(node.Self.PeerUrl) is { } stale)
+            await cluster.RemoveAsync(stale.ID);
     }
 
     async Task<string?> PromoteAsync()

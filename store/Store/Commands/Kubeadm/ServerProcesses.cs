@@ -14,25 +14,36 @@ static class ServerProcesses
     /// </summary>
     public static async Task StopAsync(string pod, NodeFiles files, EtcdManifest member, Progress progress)
     {
-        var servers = Find(member.DataDirectory);
+        var servers = Find(pod, member);
         files.RemovePod(pod);
-        await progress.WaitAsync($"the kubelet to stop the {pod} pod", async () =>
-            !servers.Exists(IsRunning) || !await IsListeningAsync(new(member.ClientUrl))
+        await progress.WaitAsync(
+            $"the kubelet to stop the {pod} pod",
+            async () => !servers.Exists(IsRunning) || !await IsListeningAsync(new(member.ClientUrl))
         );
+        await KillAsync(pod, files, member, progress);
+    }
+
+    /// <summary>Removes the pod's manifest and kills its server immediately.</summary>
+    public static async Task KillAsync(string pod, NodeFiles files, EtcdManifest member, Progress progress)
+    {
+        var servers = Find(pod, member);
+        files.RemovePod(pod);
         servers.ForEach(Kill);
         await progress.WaitAsync($"the {pod} pod's server to exit", () => Task.FromResult(!servers.Exists(IsRunning)));
     }
 
-    /// <summary>Returns the IDs of the processes that serve the data directory.</summary>
-    static List<int> Find(string dataDirectory) =>
+    public static bool IsOnlyEtcdPodRunning(EtcdManifest member) =>
+        Find(NodeFiles.EtcdPod, member) is not [] && Find(TemporaryPod.BridgeName, member) is [];
+
+    /// <summary>Returns the IDs of the processes that run the member in the etcd pod or in the bridge pod.</summary>
+    static List<int> Find(string pod, EtcdManifest member) =>
         [
             .. from directory in Directory.EnumerateDirectories("/proc")
-            let id = int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out var number)
-                ? number
-                : 0
-            let command = id == 0 ? [] : CommandOf(id)
+            let id = int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out var number) ? number : 0
+            let command = id == 0 ? [] : Read(id, "cmdline")
             where command is [var program, ..] && Path.GetFileName(program) == "etcd"
-            where command.Contains($"--data-dir={dataDirectory}")
+            where command.Contains($"--data-dir={member.DataDirectory}")
+            where Read(id, "environ").Contains($"{TemporaryPod.BridgeVariable}=true") == (pod == TemporaryPod.BridgeName)
             select id,
         ];
 
@@ -41,7 +52,7 @@ static class ServerProcesses
     {
         try
         {
-            return CommandOf(id) is not [] || Directory.GetDirectories($"/proc/{id}/task").Length > 1;
+            return Read(id, "cmdline") is not [] || Directory.GetDirectories($"/proc/{id}/task").Length > 1;
         }
         catch (IOException)
         {
@@ -49,12 +60,12 @@ static class ServerProcesses
         }
     }
 
-    /// <summary>Returns a process's command line, which is empty once the process has exited.</summary>
-    static string[] CommandOf(int id)
+    /// <summary>Reads a list from /proc. The list is empty once the process has exited.</summary>
+    static string[] Read(int id, string file)
     {
         try
         {
-            return File.ReadAllText($"/proc/{id}/cmdline").Split('\0', StringSplitOptions.RemoveEmptyEntries);
+            return File.ReadAllText($"/proc/{id}/{file}").Split('\0', StringSplitOptions.RemoveEmptyEntries);
         }
         catch (IOException)
         {

@@ -52,13 +52,16 @@ sealed class Switchover(NodeContext node)
             await progress.RetryAsync("the member to become read-only", () => node.Local.FreezeAsync(true));
             Report("StoreCluster is now read-only");
             await source.SaveAsync(node.Files.Snapshot, progress.Stopping);
+            var size = new FileInfo(node.Files.Snapshot).Length;
+            if (Preflight.CheckQuota(node.New, size) is { } problem)
+                throw new MigrationException(problem);
             Report("restoring a snapshot with etcdutl");
             var restore = TemporaryPod.Restore(node.Plan, node.New, node.Files, token);
             node.Files.WritePod(restore);
             await progress.WaitAsync(
                 $"etcdutl (see {NodeContext.LogsOf(restore.Name)})",
                 () => Task.FromResult(node.Files.ReadGate(restore) is not null),
-                TimeSpan.FromSeconds(60 + new FileInfo(node.Files.Snapshot).Length / SlowestRestore)
+                TimeSpan.FromSeconds(60 + size / SlowestRestore)
             );
         }
         catch

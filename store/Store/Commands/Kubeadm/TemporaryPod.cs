@@ -12,6 +12,9 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
         RestoreName = "etcd-migration-restore",
         IdAnnotation = "storecluster.io/migration-pod";
 
+    /// <summary>The environment variable that distinguishes the bridge pod's server from the etcd pod's.</summary>
+    public const string BridgeVariable = "MIGRATION_BRIDGE";
+
     /// <summary>
     /// Creates the pod that runs the new member while the kubelet replaces the etcd pod.
     /// </summary>
@@ -23,7 +26,7 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
     /// <param name="member">The manifest of the new member.</param>
     public static TemporaryPod Bridge(MigrationPlan plan, EtcdManifest member)
     {
-        var id = "bridge-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(member.Text)))[..12];
+        var id = "bridge-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(plan.Timestamp + member.Text)))[..12];
         // A member that is being rolled back may have flags that the other server does not accept.
         YamlNode[] checks = plan is { Target: ServerKind.Etcd, Source: ServerKind.StoreCluster }
             ?
@@ -33,6 +36,8 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
             ]
             : [];
         var server = Container(member, "etcd", member.Image, member.Command);
+        var marker = new YamlMappingNode { { "name", BridgeVariable }, { "value", Yaml.Quoted("true") } };
+        server.Children["env"] = new YamlSequenceNode([.. server.Items("env"), marker]);
         return Create(member, BridgeName, id, [.. checks, Gate(plan, member, id)], server);
     }
 
