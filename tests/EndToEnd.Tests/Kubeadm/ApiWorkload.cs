@@ -232,7 +232,7 @@ sealed partial class ApiWorkload : IAsyncDisposable
                 ? JsonNode.Parse(body)
                 : null;
 
-        /// <summary>Returns status 0 if no response arrives in time.</summary>
+        /// <summary>Returns status 503 if no response arrives in time.</summary>
         public async Task<(HttpStatusCode Status, string Body)> SendAsync(
             HttpMethod method,
             string path,
@@ -248,7 +248,7 @@ sealed partial class ApiWorkload : IAsyncDisposable
             }
             catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
             {
-                return (0, "");
+                return (HttpStatusCode.ServiceUnavailable, "");
             }
         }
     }

@@ -94,7 +94,7 @@ public sealed class NodeFilesTests : IDisposable
 
     void Replace()
     {
-        Files.RemovePod(NodeFiles.EtcdPod);
+        Files.Idle(NodeFiles.EtcdPod, Plan);
         Files.SetAsideOldData(Plan);
         Files.OpenGate(TemporaryPod.Bridge(Plan, new(Plan.Manifest)));
     }

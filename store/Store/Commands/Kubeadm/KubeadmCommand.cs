@@ -107,8 +107,10 @@ static class KubeadmCommand
         }
         catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
-            var state = NodeFiles.HasPlan(directory)
-                ? "The migration is unfinished: run `store kubeadm migrate` or `store kubeadm rollback` on all nodes"
+            var state =
+                NodeFiles.HasPlan(directory)
+                    ? "The migration is unfinished: run `store kubeadm migrate` or `store kubeadm rollback` on all"
+                        + " nodes"
                 : wasUnfinished ? "The unfinished migration was completed first, and this node runs its image"
                 : "Nothing was changed";
             return CommandInvoker.Fail(

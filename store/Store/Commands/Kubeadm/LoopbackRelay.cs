@@ -23,7 +23,10 @@ sealed class LoopbackRelay(Uri local, Uri target) : IAsyncDisposable
     /// </summary>
     public void Start()
     {
-        listener = new(local.HostNameType == UriHostNameType.IPv6 ? IPAddress.IPv6Loopback : IPAddress.Loopback, local.Port);
+        listener = new(
+            local.HostNameType == UriHostNameType.IPv6 ? IPAddress.IPv6Loopback : IPAddress.Loopback,
+            local.Port
+        );
         try
         {
             listener.Start();

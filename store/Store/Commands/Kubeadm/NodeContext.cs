@@ -100,8 +100,7 @@ sealed class NodeContext : IAsyncDisposable
     public async Task RetireOldServerAsync()
     {
         Progress.Step("stop", $"stopping {Old.Image}");
-        // Ctrl-C takes effect only after the new server has been started.
-        await ServerProcesses.StopAsync(NodeFiles.EtcdPod, Files, Old, Progress.CanceledBy(CancellationToken.None));
+        await ServerProcesses.StopAsync(NodeFiles.EtcdPod, this);
         Progress.Step("keep", $"moving its data to {Files.KeptDirectory(Plan.Source, Plan)}");
         Files.SetAsideOldData(Plan);
     }

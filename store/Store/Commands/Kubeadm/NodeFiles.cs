@@ -52,7 +52,7 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
     string VerifiedFile => Path.Combine(work, "verified");
 
     public NodeStage Stage =>
-        (IsGateOpen, HasPod(EtcdPod)) switch
+        (IsGateOpen, HasServer(EtcdPod)) switch
         {
             (false, true) => NodeStage.Preparing,
             (false, false) => NodeStage.Replacing,
@@ -124,12 +124,23 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
     public bool IsAbandoned() =>
         !Directory.Exists(work)
         && (
-            HasPod(TemporaryPod.BridgeName)
+            File.Exists(ManifestPath(kubernetesDirectory, TemporaryPod.BridgeName))
                 ? throw new MigrationException($"{work} does not exist; mount the disk of {dataDirectory}")
                 : true
         );
 
-    public bool HasPod(string name) => File.Exists(ManifestPath(kubernetesDirectory, name));
+    /// <summary>Returns whether the pod has a manifest that runs a server.</summary>
+    public bool HasServer(string name) =>
+        ManifestPath(kubernetesDirectory, name) is var path
+        && File.Exists(path)
+        && !File.ReadAllText(path).Contains(TemporaryPod.IdleId, StringComparison.Ordinal);
+
+    /// <summary>Makes the kubelet stop the pod's server.</summary>
+    public void Idle(string name, MigrationPlan plan)
+    {
+        if (HasServer(name))
+            WritePod(name, TemporaryPod.Idle(plan, name).Manifest);
+    }
 
     public void WritePod(string name, string manifest)
     {

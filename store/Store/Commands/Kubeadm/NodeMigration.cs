@@ -64,7 +64,11 @@ sealed class NodeMigration(NodeContext node)
         await progress.RetryAsync("the member list", async () => members = await node.Local.MembersAsync());
         files.RemovePlan();
         progress.Step("done", $"{node.Self.Name} runs {result}");
-        foreach (var missing in plan.Nodes.Where(other => !members.Any(member => !member.IsLearner && member.Name == other.Name)))
+        foreach (
+            var missing in plan.Nodes.Where(other =>
+                !members.Any(member => !member.IsLearner && member.Name == other.Name)
+            )
+        )
             progress.Step("warning", $"{missing.Name} has not joined yet; make sure that this command completes there");
     }
 
@@ -97,8 +101,8 @@ sealed class NodeMigration(NodeContext node)
         if (files.Stage != NodeStage.Preparing || files.HasKeptData(plan))
         {
             progress.Step("restore", $"starting {node.Old.Image} on its original data, which can take 90 s");
-            await ServerProcesses.StopAsync(NodeFiles.EtcdPod, files, node.Old, progress);
-            await ServerProcesses.StopAsync(TemporaryPod.BridgeName, files, node.Old, progress);
+            await ServerProcesses.StopAsync(NodeFiles.EtcdPod, node);
+            await ServerProcesses.StopAsync(TemporaryPod.BridgeName, node);
             files.RestoreOldData(plan);
         }
         files.RemoveCopy();
@@ -110,11 +114,11 @@ sealed class NodeMigration(NodeContext node)
         // After a reboot, the etcd pod may have taken over already.
         var hasTakenOver =
             files.Stage == NodeStage.HandingOver
-            && (!files.HasPod(TemporaryPod.BridgeName) || ServerProcesses.IsOnlyEtcdPodRunning(node.New));
+            && (!files.HasServer(TemporaryPod.BridgeName) || ServerProcesses.IsOnlyEtcdPodRunning(node.New));
         if (!hasTakenOver)
             await RegisterEtcdPodAsync();
         // The etcd pod's container starts within a second, and fails if the bridge pod still holds the ports.
-        await ServerProcesses.KillAsync(TemporaryPod.BridgeName, files, node.New, progress);
+        await ServerProcesses.KillAsync(TemporaryPod.BridgeName, node);
         await progress.RetryAsync(
             $"the etcd pod to serve requests (see {NodeContext.LogsOf("etcd")})",
             node.Local.RequireServingAsync

@@ -65,8 +65,8 @@ sealed class Rejoin(NodeContext node)
             async () => await cluster.KindAsync() == plan.Source,
             Timeout.InfiniteTimeSpan
         );
-        await ServerProcesses.StopAsync(NodeFiles.EtcdPod, node.Files, node.New, progress);
-        await ServerProcesses.StopAsync(TemporaryPod.BridgeName, node.Files, node.New, progress);
+        await ServerProcesses.StopAsync(NodeFiles.EtcdPod, node);
+        await ServerProcesses.StopAsync(TemporaryPod.BridgeName, node);
         node.Files.SetAsideNewData(plan);
     }
 

@@ -8,42 +8,49 @@ namespace Store.Commands.Kubeadm;
 static class ServerProcesses
 {
     /// <summary>
-    /// Removes the pod's manifest and returns when its server has exited. etcd waits several seconds for open watches
+    /// Makes the pod idle and returns when its server has exited. etcd waits several seconds for open watches
     /// when it shuts down, so the server is killed as soon as it has closed its client port. The closed port also shows
     /// that the kubelet is terminating the pod and will not restart it. Both servers are crash-safe.
     /// </summary>
-    public static async Task StopAsync(string pod, NodeFiles files, EtcdManifest member, Progress progress)
+    public static async Task StopAsync(string pod, NodeContext node)
     {
-        var servers = Find(pod, member);
-        files.RemovePod(pod);
-        await progress.WaitAsync(
-            $"the kubelet to stop the {pod} pod",
-            async () => !servers.Exists(IsRunning) || !await IsListeningAsync(new(member.ClientUrl))
-        );
-        await KillAsync(pod, files, member, progress);
+        var servers = Find(pod, node.Old);
+        node.Files.Idle(pod, node.Plan);
+        await Uninterruptible(node)
+            .WaitAsync($"the kubelet to stop the {pod} pod", async () =>
+                !servers.Exists(IsRunning) || !await IsListeningAsync(new(node.Self.ClientUrl))
+            );
+        await KillAsync(pod, node);
     }
 
-    /// <summary>Removes the pod's manifest and kills its server immediately.</summary>
-    public static async Task KillAsync(string pod, NodeFiles files, EtcdManifest member, Progress progress)
+    /// <summary>Makes the pod idle and kills its server immediately.</summary>
+    public static async Task KillAsync(string pod, NodeContext node)
     {
-        var servers = Find(pod, member);
-        files.RemovePod(pod);
+        var servers = Find(pod, node.Old);
+        node.Files.Idle(pod, node.Plan);
         servers.ForEach(Kill);
-        await progress.WaitAsync($"the {pod} pod's server to exit", () => Task.FromResult(!servers.Exists(IsRunning)));
+        await Uninterruptible(node)
+            .WaitAsync($"the {pod} pod's server to exit", () => Task.FromResult(!servers.Exists(IsRunning)));
     }
 
     public static bool IsOnlyEtcdPodRunning(EtcdManifest member) =>
         Find(NodeFiles.EtcdPod, member) is not [] && Find(TemporaryPod.BridgeName, member) is [];
 
+    /// <summary>Defers Ctrl-C, so that it does not leave the node without a server.</summary>
+    static Progress Uninterruptible(NodeContext node) => node.Progress.CanceledBy(CancellationToken.None);
+
     /// <summary>Returns the IDs of the processes that run the member in the etcd pod or in the bridge pod.</summary>
     static List<int> Find(string pod, EtcdManifest member) =>
         [
             .. from directory in Directory.EnumerateDirectories("/proc")
-            let id = int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out var number) ? number : 0
+            let id = int.TryParse(Path.GetFileName(directory), CultureInfo.InvariantCulture, out var number)
+                ? number
+                : 0
             let command = id == 0 ? [] : Read(id, "cmdline")
             where command is [var program, ..] && Path.GetFileName(program) == "etcd"
             where command.Contains($"--data-dir={member.DataDirectory}")
-            where Read(id, "environ").Contains($"{TemporaryPod.BridgeVariable}=true") == (pod == TemporaryPod.BridgeName)
+            where
+                Read(id, "environ").Contains($"{TemporaryPod.BridgeVariable}=true") == (pod == TemporaryPod.BridgeName)
             select id,
         ];
 

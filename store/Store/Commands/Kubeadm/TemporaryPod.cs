@@ -10,6 +10,7 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
 {
     public const string BridgeName = "etcd-migration",
         RestoreName = "etcd-migration-restore",
+        IdleId = "idle-during-migration",
         IdAnnotation = "storecluster.io/migration-pod";
 
     /// <summary>The environment variable that distinguishes the bridge pod's server from the etcd pod's.</summary>
@@ -26,7 +27,9 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
     /// <param name="member">The manifest of the new member.</param>
     public static TemporaryPod Bridge(MigrationPlan plan, EtcdManifest member)
     {
-        var id = "bridge-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(plan.Timestamp + member.Text)))[..12];
+        var id =
+            "bridge-"
+            + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(plan.Timestamp + member.Text)))[..12];
         // A member that is being rolled back may have flags that the other server does not accept.
         YamlNode[] checks = plan is { Target: ServerKind.Etcd, Source: ServerKind.StoreCluster }
             ?
@@ -66,6 +69,17 @@ sealed record TemporaryPod(string Name, string Id, string Manifest)
             [Container(member, "restore", member.Image, restore)],
             Gate(plan, member, id)
         );
+    }
+
+    /// <summary>Creates a pod that does nothing, to take the place of a pod whose server must stop.</summary>
+    /// <remarks>
+    /// Deleting the manifest instead would orphan its mirror pod. The kubelet deletes orphans in its main loop, which
+    /// then starts no container for 34 s if the API server has lost its storage.
+    /// </remarks>
+    public static TemporaryPod Idle(MigrationPlan plan, string name)
+    {
+        var member = new EtcdManifest(plan.Manifest);
+        return Create(member, name, IdleId, [], Gate(plan, member, IdleId));
     }
 
     static YamlMappingNode Gate(MigrationPlan plan, EtcdManifest member, string id) =>
