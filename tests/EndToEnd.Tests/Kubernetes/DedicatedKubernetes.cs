@@ -4,7 +4,7 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>A Kubernetes cluster that is dedicated to one test and independent of the cluster in KUBECONFIG.</summary>
-/// <param name="run">The cluster's state directory, such as /run/kube-moves.</param>
+/// <param name="run">The cluster's state directory, such as /run/kube-on-store.</param>
 /// <param name="port">The port of the API server.</param>
 /// <param name="network">The first two octets of the cluster's IP addresses.</param>
 /// <param name="version">
