@@ -62,7 +62,12 @@ sealed class ChangeCollector(HistoryReader reader, ActivityRequest request, long
         return work + (deletions.ValuesRead - valuesRead) * KeyScanner.ValueWork;
     }
 
-    public static string NameOf(byte[] key) => Encoding.UTF8.GetString(key.AsSpan(KeyScanner.DirectoryOf(key).Length));
+    /// <summary>Returns the last segment of a key, truncated so that a page of long keys needs little memory.</summary>
+    public static string NameOf(byte[] key)
+    {
+        var name = key.AsSpan(KeyScanner.DirectoryOf(key).Length);
+        return Encoding.UTF8.GetString(name[..Math.Min(name.Length, KubernetesKey.MaxNameLength)]);
+    }
 
     int Collect(ChangedKey key, NamespaceDeletion[] ofNamespace)
     {

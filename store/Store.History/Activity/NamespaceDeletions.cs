@@ -25,6 +25,9 @@ sealed class NamespaceDeletions(HistoryReader reader, KeySpan readable, long aft
     const int MaxCached = 20_000,
         MaxValuesPerNamespace = 200;
 
+    /// <summary>Bounds the work per change. The changes of older deletions are listed as ordinary ones.</summary>
+    const int MaxDeletionsPerNamespace = 32;
+
     /// <summary>How long before the deletion of an encrypted Namespace its updates count as part of it.</summary>
     const long EncryptedWindowMs = 5 * 60_000;
 
@@ -42,7 +45,9 @@ sealed class NamespaceDeletions(HistoryReader reader, KeySpan readable, long aft
             known.Clear();
         byte[] key = [.. prefix.Span, .. "namespaces/"u8, .. Encoding.UTF8.GetBytes(name)];
         return known[(prefix, name)] =
-            readable.Contains(key) && reader.Histories(key, [], after, 1) is [var history] ? [.. Find(history)] : [];
+            readable.Contains(key) && reader.Histories(key, [], after, 1) is [var history]
+                ? [.. Find(history).Take(MaxDeletionsPerNamespace)]
+                : [];
     }
 
     IEnumerable<NamespaceDeletion> Find(KeyHistory history)

@@ -18,6 +18,9 @@ public sealed record KubernetesKey(string Prefix, KubernetesResource Resource, s
     /// <summary>The default of the API server's --etcd-prefix.</summary>
     public const string DefaultPrefix = "/registry/";
 
+    /// <summary>The length limit of DNS names, which applies to groups, namespaces and most object names.</summary>
+    public const int MaxNameLength = 253;
+
     /// <summary>The most segments after the prefix: group, plural, namespace and name.</summary>
     const int MaxSegments = 4;
 
@@ -95,7 +98,7 @@ public sealed record KubernetesKey(string Prefix, KubernetesResource Resource, s
 
     static KubernetesKey? Read(string prefix, string[] parts)
     {
-        if (parts.Length < 2 || parts.Any(part => part.Length == 0))
+        if (parts.Length < 2 || parts.Contains("") || parts[..^1].Any(part => part.Length > MaxNameLength))
             return null;
         var hasGroup = parts[0].Contains('.', StringComparison.Ordinal);
         var depth = hasGroup || parts[0] == "services" ? 2 : 1;

@@ -38,7 +38,7 @@ static unsafe partial class RocksLibrary
                 return NativeLibrary.Load(RocksApi.Library, typeof(RocksLibrary).Assembly, searchPath: null);
             var image = new ReadOnlySpan<byte>(stream.PositionPointer, (int)stream.Length);
             // Prefer a copy on disk, as the container images have, because its pages are shared and can be evicted.
-            return IsSameBuild(copy, image) ? NativeLibrary.Load(copy) : LoadFromMemory(image);
+            return IsSameBuild(copy, image) && IsProtected(copy) ? NativeLibrary.Load(copy) : LoadFromMemory(image);
         }
         catch (Exception e)
             when (e is IOException or UnauthorizedAccessException or DllNotFoundException or BadImageFormatException)
@@ -51,6 +51,13 @@ static unsafe partial class RocksLibrary
             );
         }
     }
+
+    /// <summary>Returns false if another user could have planted the file, as in /tmp.</summary>
+    static bool IsProtected(string path) =>
+        (
+            (File.GetUnixFileMode(path) | File.GetUnixFileMode(AppContext.BaseDirectory))
+            & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)
+        ) == UnixFileMode.None;
 
     /// <summary>Returns false for a library that an earlier version or an interrupted copy left behind.</summary>
     static bool IsSameBuild(string path, ReadOnlySpan<byte> image)

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Store.Raft;
 
 namespace Store.Storage;
@@ -29,7 +30,8 @@ static class EtcdImport
         var import = Path.Combine(path, "import");
         var (member, original) = (DataDirectory.MemberDirectoryOf(path), DataDirectory.MemberDirectoryOf(import));
         var staged = Path.Combine(import, "new");
-        if (!Directory.Exists(original) && ReadLog(path, walDirectory) is null)
+        // In this order, the checks cannot miss an import that another process is performing.
+        if (ReadLog(path, walDirectory) is null && !Directory.Exists(original))
             return null;
         Disk.CreateDirectory(import);
         using var held = DataDirectory.AcquireLock(path, import);
@@ -56,7 +58,19 @@ static class EtcdImport
             return null;
         // A separate WAL directory can still contain the WAL of an earlier restore.
         var inside = Path.Combine(DataDirectory.MemberDirectoryOf(path), "wal");
-        return RestoredEtcdLog.Read(Directory.Exists(inside) ? inside : walDirectory ?? inside);
+        var log = RestoredEtcdLog.Read(Directory.Exists(inside) ? inside : walDirectory ?? inside);
+        // etcd may have run with a copy of this WAL, in which case its database has applied later entries.
+        return log is not null && AppliedIndex(path) <= log.LastIndex ? log : null;
+    }
+
+    static ulong AppliedIndex(string path)
+    {
+        var database = Path.Combine(DataDirectory.MemberDirectoryOf(path), "snap", "db");
+        using var snapshot = SnapshotArchive.Open(database, HashCheck.Skipped);
+        foreach (var (key, value) in snapshot.Read("meta"))
+            if (key.Span.SequenceEqual("consistent_index"u8) && value.Length == sizeof(ulong))
+                return BinaryPrimitives.ReadUInt64BigEndian(value.Span);
+        return 0;
     }
 
     static void Stage(string database, string staged, string? walDirectory, DataOwner owner, PersistRequest first)

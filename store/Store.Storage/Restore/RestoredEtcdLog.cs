@@ -9,7 +9,7 @@ namespace Store.Storage;
 /// snapshot record at the last entry. Any other WAL is not accepted, because it may be ahead of etcd's database.
 /// </summary>
 /// <param name="MembersJson">The members as a JSON array in etcd's format, in the order of their entries.</param>
-sealed record RestoredEtcdLog(DataOwner Owner, byte[] MembersJson)
+sealed record RestoredEtcdLog(DataOwner Owner, byte[] MembersJson, ulong LastIndex)
 {
     const string FirstSegment = "0000000000000000-0000000000000000.wal";
     const int MaxRecordBytes = 64 << 10;
@@ -80,7 +80,11 @@ sealed record RestoredEtcdLog(DataOwner Owner, byte[] MembersJson)
         )
             return null;
         var members = entries.Select(entry => Encoding.UTF8.GetString(new Fields(entry.Data.Bytes(4)).Bytes(4)));
-        return new(new(ids.Number(2), new(ids.Number(1))), Encoding.UTF8.GetBytes($"[{string.Join(',', members)}]"));
+        return new(
+            new(ids.Number(2), new(ids.Number(1))),
+            Encoding.UTF8.GetBytes($"[{string.Join(',', members)}]"),
+            (ulong)entries.Length
+        );
     }
 
     /// <summary>

@@ -82,6 +82,18 @@ public sealed class EtcdDirectoryTests : IDisposable
         Assert.Equal((int)ExitCode.DataIncompatible, cluster[0].ExitCode);
     }
 
+    [Fact]
+    public async Task A_directory_on_which_etcd_has_run_with_a_copy_of_the_restored_WAL_is_rejected()
+    {
+        await using var cluster = LoopbackCluster.Create(Product.Etcd, 1);
+        await SaveAsync(Product.Etcd);
+        await SnapshotRestore.RunAsync(cluster, cluster[0], snapshot);
+        var wal = $"{cluster.DirectoryPath}/wal";
+        Shell.Run("cp", "-r", $"{cluster[0].DataDirectory}/member/wal", wal).Succeeded();
+
+        await AssertOtherProgramFailsAsync(cluster[0], Binaries.Store, $"--wal-dir={wal}");
+    }
+
     [Theory]
     [InlineData("3.5", false)]
     [InlineData("3.5", true)]

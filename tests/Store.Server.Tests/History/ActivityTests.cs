@@ -56,6 +56,22 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    public async Task Only_the_latest_deletions_of_one_namespace_are_grouped()
+    {
+        var tenant = await member.Cluster.CreateTenantAsync("repeated");
+        for (var i = 0; i < 40; i++)
+        {
+            await tenant.PutAsync("/a/namespaces/x", Namespace);
+            await tenant.RemoveAsync("/a/namespaces/x");
+        }
+
+        var groups = (await ActivityAsync(tenant, "/a/", new() { DeletionsOnly = true })).Groups;
+
+        Assert.Equal(32, groups.Count(group => group.Type == GroupType.NamespaceDeletion));
+        Assert.Contains(groups, group => group.Type == GroupType.Deletions);
+    }
+
+    [Fact]
     public async Task Heartbeats_are_counted_separately_and_do_not_hide_an_earlier_deletion()
     {
         const int events = ActivityHandler.MaxChanges + 1;

@@ -26,6 +26,15 @@ public sealed class SingleFileTests : IDisposable
         Assert.Equal(Copy, await LibraryOfMemberAsync());
     }
 
+    [Fact]
+    public async Task A_library_that_another_user_could_have_planted_is_ignored()
+    {
+        RequireNative();
+        File.Copy(Library, Copy);
+        Shell.Run("chmod", "1777", directory).Succeeded();
+        Assert.Equal(InMemory, await LibraryOfMemberAsync());
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
