@@ -61,55 +61,23 @@ sealed class EncryptedValues(HistoryConnection connection, CancellationToken can
             : null;
 
     /// <summary>
-    /// Has the API server decrypt a value. The ciphertext is bound to its key, so it is stored under that key for one
-    /// request and then removed. The caller can then write the object through authorization and admission as usual.
+    /// Has the API server decrypt a value. The ciphertext is bound to its key, so it is read at a revision at which
+    /// it was stored there. The caller can then write the object through authorization and admission as usual.
     /// </summary>
     /// <exception cref="ConfigurationException">The API server did not return the object.</exception>
     public async Task<JsonObject> DecryptAsync(ApiServer server, ApiType type, KubernetesKey key, ByteString value)
     {
-        var stored = ObjectHistory.BytesOf(key);
-        var current = (await connection.RangeAsync(new() { Key = stored }, cancellation)).Kvs.FirstOrDefault();
-        var revision = await SwapAsync(stored, current?.ModRevision ?? 0, value)
-            ?? throw new ConfigurationException("another client is changing it");
-        ApiResponse list;
-        try
-        {
-            // Reading that exact revision succeeds even if the garbage collector has already deleted the object.
-            var name = string.Concat(key.Name.Select(each => each is '\\' or ',' or '=' ? $"\\{each}" : $"{each}"));
-            list = await server.GetAsync(
-                $"{type.CollectionPath(key.Namespace)}?fieldSelector=metadata.name%3D{Uri.EscapeDataString(name)}"
-                    + $"&resourceVersion={revision}&resourceVersionMatch=Exact",
-                cancellation
-            );
-        }
-        finally
-        {
-            if (await SwapAsync(stored, revision, current?.Value) is null && current is not null)
-                await SwapAsync(stored, expected: 0, current.Value);
-        }
+        var revision = await new TemporaryWrites(connection).WriteAsync(key, value);
+        var name = string.Concat(key.Name.Select(each => each is '\\' or ',' or '=' ? $"\\{each}" : $"{each}"));
+        var list = await server.GetAsync(
+            $"{type.CollectionPath(key.Namespace)}?fieldSelector=metadata.name%3D{Uri.EscapeDataString(name)}"
+                + $"&resourceVersion={revision}&resourceVersionMatch=Exact",
+            cancellation
+        );
         if (list.Body.Items("items").FirstOrDefault()?.DeepClone() is not JsonObject resource)
             throw new ConfigurationException($"the API server did not decrypt it: {list.Message}");
         (resource["apiVersion"], resource["kind"]) = (type.ApiVersion, type.Kind);
         return resource;
-    }
-
-    /// <summary>Writes or deletes a key if it has the expected revision, and returns the new revision.</summary>
-    async Task<long?> SwapAsync(ByteString key, long expected, ByteString? value)
-    {
-        var compare = new Compare
-        {
-            Key = key,
-            Target = Compare.Types.CompareTarget.Mod,
-            ModRevision = expected,
-        };
-        var write = value is null
-            ? new RequestOp { RequestDeleteRange = new() { Key = key } }
-            : new RequestOp
-            {
-                RequestPut = new() { Key = key, Value = value },
-            };
-        var response = await connection.TxnAsync(new() { Compare = { compare }, Success = { write } });
-        return response.Succeeded ? response.Header.Revision : null;
     }
 
     static string? HeaderOf(ByteString value)

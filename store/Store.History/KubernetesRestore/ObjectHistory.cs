@@ -29,6 +29,35 @@ sealed class ObjectHistory(HistoryConnection connection, CancellationToken cance
         return (await found.LastOrDefaultAsync(cancellation))?.Value;
     }
 
+    /// <summary>Returns all objects of a cluster-scoped built-in type at a revision.</summary>
+    public IAsyncEnumerable<KeyValue> AllAtAsync(string prefix, string directory, long revision)
+    {
+        var start = ByteString.CopyFromUtf8($"{prefix}{directory}/");
+        var request = new ContentRequest
+        {
+            Key = start,
+            RangeEnd = KeySelection.PrefixEnd(start),
+            At = new() { Revision = revision },
+        };
+        return connection.ContentAsync(request).SelectMany(response => response.Kvs);
+    }
+
+    /// <summary>Returns the versions that were written after a revision, newest first.</summary>
+    public IAsyncEnumerable<KeyValue> SinceAsync(KubernetesKey key, long revision)
+    {
+        var request = new ChangesRequest
+        {
+            Key = BytesOf(key),
+            Since = new() { Revision = revision },
+            WithBackups = true,
+        };
+        return connection
+            .ChangesAsync(request)
+            .SelectMany(response => response.Changes)
+            .Where(change => change.After is not null)
+            .Select(change => change.After);
+    }
+
     /// <summary>
     /// Finds the write that began an object's latest deletion, either by removing the key or by setting the
     /// deletionTimestamp. Its <c>Before</c> is the last live version. Returns <c>null</c> if the history has none.

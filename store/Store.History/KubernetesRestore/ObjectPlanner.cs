@@ -25,12 +25,16 @@ sealed class ObjectPlanner(
     readonly Dictionary<KubernetesKey, PlannedObject> planned = [];
     readonly Dictionary<KubernetesKey, ByteString?> dependencies = [];
 
+    /// <summary>The PVCs at the restored revision, according to their volumes. It is loaded on demand.</summary>
+    Dictionary<(string? Namespace, string? Name), JsonObject>? boundClaims;
+    bool hasUnreadableVolumes;
+
     public async Task<List<PlannedObject>> PlanAsync(IEnumerable<ObjectVersions> objects)
     {
         foreach (var versions in objects)
             if (!planned.ContainsKey(versions.Key))
                 await AddAsync(versions);
-        foreach (var claim in planned.Values.Where(VolumeBindings.NeedsVolume).ToList())
+        foreach (var claim in planned.Values.Where(VolumeBindings.IsClaim).ToList())
             await BindAsync(claim);
         return
         [
@@ -42,13 +46,19 @@ sealed class ObjectPlanner(
 
     async Task AddAsync(ObjectVersions versions)
     {
-        if (ObjectHistory.IsTerminating(versions.Restored))
+        var wasTerminating = ObjectHistory.IsTerminating(versions.Restored);
+        if (wasTerminating)
             versions = versions with
             {
                 Restored = (await history.DeletionAsync(versions.Key, revision))?.Before.Value ?? versions.Restored,
             };
-        planned[versions.Key] = await DecideAsync(versions) with
+        var decision = await DecideAsync(versions);
+        planned[versions.Key] = decision with
         {
+            Notes =
+                wasTerminating && decision.IsWrite
+                    ? [.. decision.Notes, "it was already being deleted at this revision"]
+                    : decision.Notes,
             Restored = versions.Restored,
             Current = versions.Current,
         };
@@ -67,7 +77,15 @@ sealed class ObjectPlanner(
             return Unrestorable(key, "the stored value is malformed or too large");
         if (RestoredObject.Mismatch(key, resource) is { } mismatch)
             return new(key, ObjectAction.Unrestorable, [mismatch]);
-        var decision = isDeleted ? ForDeleted(versions, resource) : await ForExistingAsync(versions, resource);
+        var decision = isDeleted ? ForDeleted(versions) : await ForExistingAsync(versions, resource);
+        var reasonToSkip = decision.Action switch
+        {
+            ObjectAction.Create => await OmittedObjects.ReasonToSkipAsync(history, key, resource, revision),
+            ObjectAction.Replace => await OmittedObjects.ReasonFromOwnersAsync(history, key, resource, revision),
+            _ => null,
+        };
+        if (reasonToSkip is not null)
+            return new(key, ObjectAction.Skip, [reasonToSkip]);
         if (!decision.IsWrite)
             return decision;
         if (await TypeOfAsync(key, resource) is not { } type)
@@ -83,19 +101,19 @@ sealed class ObjectPlanner(
             };
     }
 
-    static PlannedObject ForDeleted(ObjectVersions versions, JsonObject resource) =>
-        OmittedObjects.ReasonToSkip(versions.Key, resource) is { } reason
-            ? new(versions.Key, ObjectAction.Skip, [reason])
-            : new(
-                versions.Key,
-                ObjectAction.Create,
-                ObjectHistory.IsTerminating(versions.Current) ? ["waits until its deletion has finished"] : []
-            );
+    static PlannedObject ForDeleted(ObjectVersions versions) =>
+        new(
+            versions.Key,
+            ObjectAction.Create,
+            ObjectHistory.IsTerminating(versions.Current) ? ["waits until its deletion has finished"] : []
+        );
 
     async Task<PlannedObject> ForExistingAsync(ObjectVersions versions, JsonObject? resource)
     {
         var key = versions.Key;
         var current = KubernetesObject.Read(versions.Current!) ?? await DecryptedAsync(key);
+        if (current.IsTerminating())
+            return ForDeleted(versions);
         var differs = resource is null || current is null || !ServerManagedFields.AreEquivalent(key, resource, current);
         // An old claimRef or reclaim policy could cause Kubernetes to delete the volume.
         var isProtected = key.Resource.Directory == VolumeBindings.Volumes;
@@ -109,7 +127,10 @@ sealed class ObjectPlanner(
     async Task<PlannedObject> DecideEncryptedAsync(ObjectVersions versions, bool isDeleted)
     {
         var key = versions.Key;
-        var decision = isDeleted ? new(key, ObjectAction.Create, []) : await ForExistingAsync(versions, resource: null);
+        // Decrypting a pod would show it to its old node, without admission.
+        if (key.Resource.IsEphemeral)
+            return new(key, ObjectAction.Skip, ["encrypted; it returns only if a controller recreates it"]);
+        var decision = isDeleted ? ForDeleted(versions) : await ForExistingAsync(versions, resource: null);
         if (!decision.IsWrite)
             return decision;
         if (key.Resource.IsCustom)
@@ -174,9 +195,24 @@ sealed class ObjectPlanner(
 
     async Task BindAsync(PlannedObject claim)
     {
-        var resource = KubernetesObject.Read(claim.Restored!)!;
-        var key = ObjectHistory.ClusterKey(claim.Key, VolumeBindings.Volumes, resource.Text("spec", "volumeName")!);
-        var volume = (await history.CurrentAsync(key))?.Value;
+        if ((KubernetesObject.Read(claim.Restored!) ?? await BoundClaimAsync(claim.Key)) is not { } resource)
+        {
+            if (hasUnreadableVolumes && claim.Action == ObjectAction.Create)
+                planned[claim.Key] = Unrestorable(
+                    claim.Key,
+                    "its volume is unknown, because PVCs and volumes are encrypted;"
+                        + " set the volume's reclaim policy to Retain"
+                ) with
+                {
+                    Restored = claim.Restored,
+                    Current = claim.Current,
+                };
+            return;
+        }
+        if (resource.Text("spec", "volumeName") is not { } name || !ApiType.IsPathSegment(name))
+            return;
+        var key = ObjectHistory.ClusterKey(claim.Key, VolumeBindings.Volumes, name);
+        var volume = await ReadableAsync(key, (await history.CurrentAsync(key))?.Value);
         if (
             volume is null
             && !planned.ContainsKey(key)
@@ -187,9 +223,36 @@ sealed class ObjectPlanner(
             await AddAsync(new(key, old, Current: null));
         if (planned.GetValueOrDefault(key) is { Action: ObjectAction.Create })
             return;
-        foreach (var step in VolumeBindings.Plan(claim, key, volume))
-            planned[step.Key] = step;
+        var readable = claim with
+        {
+            Restored = ByteString.CopyFrom(KubernetesObject.ToUtf8(resource)),
+            Current = await ReadableAsync(claim.Key, claim.Current),
+        };
+        foreach (var step in VolumeBindings.Plan(readable, key, volume))
+            planned[step.Key] =
+                step.Key == key ? step : step with { Restored = claim.Restored, Current = claim.Current };
     }
+
+    async Task<JsonObject?> BoundClaimAsync(KubernetesKey claim)
+    {
+        if (boundClaims is null)
+        {
+            boundClaims = [];
+            var volumes = history.AllAtAsync(claim.Prefix, VolumeBindings.Volumes, revision);
+            await foreach (var stored in volumes.WithCancellation(cancellation))
+                if (KubernetesObject.Read(stored.Value) is not { } volume)
+                    hasUnreadableVolumes = true;
+                else if (VolumeBindings.ClaimOf(volume) is { } bound)
+                    boundClaims[(bound.Namespace, bound.Name)] = bound.Claim;
+        }
+        return boundClaims.GetValueOrDefault((claim.Namespace, claim.Name));
+    }
+
+    /// <summary>Replaces an object's current value with the API server's view of it, if it is encrypted.</summary>
+    async Task<ByteString?> ReadableAsync(KubernetesKey key, ByteString? current) =>
+        current is not null && KubernetesObject.IsEncrypted(current) && await DecryptedAsync(key) is { } live
+            ? ByteString.CopyFrom(KubernetesObject.ToUtf8(live))
+            : current;
 
     PlannedObject Unrestorable(KubernetesKey key, string reason) =>
         new(

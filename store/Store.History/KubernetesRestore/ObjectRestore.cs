@@ -11,7 +11,7 @@ namespace Store.History.KubernetesRestore;
 /// </summary>
 public sealed class ObjectRestore(HistoryConnection connection, ApiServer server)
 {
-    /// <summary>Computes a plan without changing anything.</summary>
+    /// <summary>Computes a plan. It writes only to roll back what an interrupted decryption left behind.</summary>
     /// <exception cref="ConfigurationException">The request is invalid, or the API server is the wrong one.</exception>
     public async Task<ObjectRestorePlan> PlanAsync(ObjectRestoreRequest request, CancellationToken cancellation)
     {

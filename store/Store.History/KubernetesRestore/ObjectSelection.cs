@@ -32,6 +32,7 @@ sealed class ObjectSelection(HistoryConnection connection, ObjectRestoreRequest 
     public async Task<SelectedObjects> ReadAsync(ObjectHistory history, CancellationToken cancellation)
     {
         var start = CommonStart(request);
+        await new TemporaryWrites(connection).RecoverAsync(prefix, MaySelect, cancellation);
         var range = new KeySelection(start.Length > prefix.Length ? start : prefix, HasPrefixFlag: keys.Count != 1);
         var difference = new DifferenceRequest
         {
@@ -99,8 +100,18 @@ sealed class ObjectSelection(HistoryConnection connection, ObjectRestoreRequest 
             objects.TryAdd(key, new(key, restored, current));
     }
 
+    /// <summary>Ignores the types in the request, because a kind cannot be derived from a key.</summary>
+    bool MaySelect(KubernetesKey key) =>
+        IsInNamespace(key)
+        && (
+            keys.Count > 0 ? keys.Contains($"{key}") : $"{key}".StartsWith(request.KeyPrefix, StringComparison.Ordinal)
+        );
+
+    bool IsInNamespace(KubernetesKey key) =>
+        request.Namespace is null || key.Namespace == request.Namespace || key == NamespaceKey;
+
     bool Matches(KubernetesKey key, ByteString value) =>
-        (request.Namespace is null || key.Namespace == request.Namespace || key == NamespaceKey)
+        IsInNamespace(key)
         && (request.Resources.Count == 0 || request.Resources.Any(pattern => Matches(key, value, pattern)));
 
     static bool Matches(KubernetesKey key, ByteString value, string pattern)

@@ -17,6 +17,8 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     /// <summary>How long the API server may take to serve a restored CRD. With several servers, it waits 5 s.</summary>
     static readonly TimeSpan EstablishTimeout = TimeSpan.FromSeconds(20);
 
+    static readonly TimeSpan QuotaTimeout = TimeSpan.FromMinutes(1);
+
     readonly Stopwatch waited = new();
     ApiType? awaited;
 
@@ -64,6 +66,24 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
                 cancellation
             )
         );
+
+    /// <summary>
+    /// Waits until a quota's status has its limits, because admission enforces only those. Returns the reason for a
+    /// failure, or <c>null</c>.
+    /// </summary>
+    public async Task<string?> AwaitQuotaAsync(RestoredObject quota)
+    {
+        for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < QuotaTimeout; )
+        {
+            var live = await Retries.UpdateAsync(server, quota.Path, _ => null, cancellation);
+            if (!live.IsSuccess)
+                return live.Message;
+            if (JsonNode.DeepEquals(live.Body.At("spec", "hard"), live.Body.At("status", "hard")))
+                return null;
+            await Task.Delay(Retries.Interval, cancellation);
+        }
+        return "it was written, but is not enforced yet; check that kube-controller-manager is running";
+    }
 
     /// <summary>Handles an object that is in the way. Returns <c>null</c> to attempt the creation again.</summary>
     async Task<WriteOutcome?> ResolveConflictAsync(RestoredObject restored, List<string> notes)

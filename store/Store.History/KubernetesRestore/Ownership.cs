@@ -10,8 +10,7 @@ namespace Store.History.KubernetesRestore;
 /// they must exist first. The API server assigns every written field to the writer, which would make the next
 /// server-side apply by Helm, kubectl or a GitOps tool fail with a conflict.
 /// </summary>
-/// <param name="oldUids">The UIDs that the objects in the plan had at the restored revision.</param>
-sealed class Ownership(ApiServer server, IReadOnlySet<string?> oldUids, string? user, CancellationToken cancellation)
+sealed class Ownership(ApiServer server, PlannedOwners planned, string? user, CancellationToken cancellation)
 {
     /// <summary>The restore's field manager. Its entry is removed last, so it marks an unfinished object.</summary>
     public const string Manager = "store-restore";
@@ -23,20 +22,17 @@ sealed class Ownership(ApiServer server, IReadOnlySet<string?> oldUids, string? 
     public static bool HasOwners(RestoredObject restored) => OwnersOf(restored.Resource).Any();
 
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
-    /// <param name="failedUids">The old UIDs of objects that a later run has yet to restore.</param>
-    public async Task<string?> RestoreAsync(
-        RestoredObject restored,
-        IReadOnlySet<string?> failedUids,
-        List<string> notes
-    )
+    public async Task<string?> RestoreAsync(RestoredObject restored, List<string> notes)
     {
         var (owners, newUids) = (new List<JsonNode>(), new Dictionary<string, string>(StringComparer.Ordinal));
         foreach (var owner in OwnersOf(restored.Resource))
         {
-            if (failedUids.Contains(owner.Text("uid")))
-                return $"it was written, but its owner {ObjectText.Reference(owner)} was not";
-            if (owner.Text("uid") is not { } old || await UidOfAsync(owner, restored.Key.Namespace) is not { } uid)
+            var (type, space) = (await TypeOfAsync(owner), restored.Key.Namespace);
+            if (owner.Text("uid") is not { } old || await UidOfAsync(owner, type, space) is not { } uid)
             {
+                // The object stays unfinished, so that a later run restores the reference.
+                if (planned.IsMissing(owner, type, space))
+                    return $"it was written, but its owner {ObjectText.Reference(owner)} was not";
                 notes.Add($"no longer owned by {ObjectText.Reference(owner)}, which does not exist");
                 continue;
             }
@@ -81,24 +77,30 @@ sealed class Ownership(ApiServer server, IReadOnlySet<string?> oldUids, string? 
     static JsonArray Owners(List<JsonNode> restored, JsonObject live) =>
         [.. OwnersOf(live).Concat(restored).DistinctBy(owner => owner.Text("uid")).Select(owner => owner.DeepClone())];
 
+    async Task<ApiType?> TypeOfAsync(JsonNode owner) =>
+        owner.Text("apiVersion") is { } version && ApiType.IsApiVersion(version)
+            ? await discovery.FindAsync(
+                ApiType.GroupOf(version),
+                version,
+                type => type.Kind == owner.Text("kind"),
+                cancellation
+            )
+            : null;
+
     /// <summary>
     /// Returns the current UID of an owner. A cluster-scoped owner must be the same object or its restored successor,
     /// because a namespace's user could otherwise attach objects to it by name and block its deletion.
     /// </summary>
-    async Task<string?> UidOfAsync(JsonNode owner, string? namespaceName)
+    async Task<string?> UidOfAsync(JsonNode owner, ApiType? type, string? namespaceName)
     {
-        var (version, name) = (owner.Text("apiVersion"), owner.Text("name"));
-        if (!ApiType.IsApiVersion(version) || !ApiType.IsPathSegment(name))
-            return null;
-        var group = ApiType.GroupOf(version!);
-        var type = await discovery.FindAsync(group, version, type => type.Kind == owner.Text("kind"), cancellation);
-        if (type is null || (type.IsNamespaced && namespaceName is null))
+        var name = owner.Text("name");
+        if (type is null || !ApiType.IsPathSegment(name) || (type.IsNamespaced && namespaceName is null))
             return null;
         var live = await Retries.UpdateAsync(server, type.ObjectPath(namespaceName, name!), _ => null, cancellation);
         if (!live.IsSuccess && live.Status != HttpStatusCode.NotFound)
             throw new Protocol.ConfigurationException($"cannot read its owner: {live.Message}");
         var uid = live.IsSuccess && !live.Body.IsTerminating() ? live.Body.Text("metadata", "uid") : null;
-        return type.IsNamespaced || uid == owner.Text("uid") || oldUids.Contains(owner.Text("uid")) ? uid : null;
+        return type.IsNamespaced || uid == owner.Text("uid") || planned.Contains(owner, type) ? uid : null;
     }
 
     async Task<string?> PatchAsync(RestoredObject restored, string field, Func<JsonObject, JsonArray?> valueFor)

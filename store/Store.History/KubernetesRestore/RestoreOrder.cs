@@ -5,12 +5,14 @@ namespace Store.History.KubernetesRestore;
 /// <summary>Orders objects so that each one is created after the objects that it needs or that restrict it.</summary>
 static class RestoreOrder
 {
+    public const string Quotas = "resourcequotas";
+
     const string OtherBuiltIn = "*",
         Custom = "*.*";
 
     /// <summary>
     /// Owners come after what they own, so that an operator finds its old Secrets and PVCs instead of generating new
-    /// ones. A new quota rejects requests until its usage is computed, and a webhook does so until its pods run.
+    /// ones. A webhook comes last, because it rejects requests until its pods run.
     /// </summary>
     static readonly string[] Directories =
     [
@@ -22,6 +24,7 @@ static class RestoreOrder
         "persistentvolumes",
         "limitranges",
         "networkpolicies",
+        Quotas,
         "serviceaccounts",
         "clusterroles",
         "clusterrolebindings",
@@ -33,7 +36,6 @@ static class RestoreOrder
         "services/specs",
         OtherBuiltIn,
         Custom,
-        "resourcequotas",
         "apiregistration.k8s.io/apiservices",
         "mutatingadmissionpolicybindings",
         "validatingadmissionpolicybindings",
@@ -46,6 +48,10 @@ static class RestoreOrder
             .OrderBy(planned => RankOf(planned.Claim ?? planned.Key))
             .ThenBy(planned => planned.Action == ObjectAction.Rebind)
             .ThenBy(planned => planned.Key.ToString(), StringComparer.Ordinal);
+
+    /// <summary>Returns whether the object restricts its namespace, so that nothing may start without it.</summary>
+    public static bool IsRestriction(KubernetesKey key) =>
+        key.Resource.Directory is "limitranges" or "networkpolicies" or Quotas;
 
     static int RankOf(KubernetesKey key) =>
         Array.IndexOf(Directories, key.Resource.Directory) is >= 0 and var rank

@@ -5,10 +5,13 @@ using Store.History.Connections;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.Protocol;
+using Store.State;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>Applies a plan once. The failure of one object does not stop the others.</summary>
+/// <summary>
+/// Applies a plan once. A failure stops a namespace only if it affects the Namespace or one of its restrictions.
+/// </summary>
 sealed class RestoreRun(
     HistoryConnection connection,
     ApiServer server,
@@ -17,21 +20,23 @@ sealed class RestoreRun(
 )
 {
     readonly ObjectWriter writer = new(server, plan.Request, cancellation);
-    readonly Ownership ownership = new(
-        server,
-        plan.Objects.Select(OldUid).ToHashSet(StringComparer.Ordinal),
-        plan.Request.User,
-        cancellation
-    );
+    readonly ObjectHistory history = new(connection, cancellation);
+    readonly PlannedOwners owners = new();
 
     /// <summary>The written objects whose owners may come later in the plan.</summary>
     readonly List<(PlannedObject Planned, RestoredObject Restored, List<string> Notes)> owned = [];
-    readonly HashSet<string?> failedUids = new(StringComparer.Ordinal),
-        failedNamespaces = new(StringComparer.Ordinal);
+
+    /// <summary>The object that stopped each namespace.</summary>
+    readonly Dictionary<string, KubernetesKey> stopped = new(StringComparer.Ordinal);
     bool isUnreachable;
 
     public async IAsyncEnumerable<ObjectResult> ApplyAsync()
     {
+        var ownership = new Ownership(server, owners, plan.Request.User, cancellation);
+        foreach (var planned in plan.Objects.Where(planned => planned.Restored is not null))
+            owners.Add(planned.Key, KubernetesObject.Read(planned.Restored!));
+        foreach (var planned in plan.Objects.Where(planned => planned.Action == ObjectAction.Unrestorable))
+            RecordFailure(planned);
         // This cannot wait for the volume's turn, because the deletion of its PVC may finish at any time. If it fails,
         // so does the rebinding, which reports the error.
         foreach (var volume in plan.Objects.Where(planned => planned.Action == ObjectAction.Rebind))
@@ -39,33 +44,33 @@ sealed class RestoreRun(
         foreach (var planned in plan.Objects.Where(planned => planned.IsWrite))
         {
             List<string> notes = [];
-            var error = await TryAsync(() => WriteAsync(planned, notes));
+            var error = await TryAsync(() => WriteAsync(planned, ownership, notes));
             if (error is not null)
                 RecordFailure(planned);
             if (owned is [] || !ReferenceEquals(owned[^1].Planned, planned))
                 yield return Result(planned, error, notes);
         }
         foreach (var (planned, restored, notes) in owned)
-            yield return Result(
-                planned,
-                await TryAsync(() => ownership.RestoreAsync(restored, failedUids, notes)),
-                notes
-            );
+            yield return Result(planned, await TryAsync(() => ownership.RestoreAsync(restored, notes)), notes);
     }
 
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
-    async Task<string?> WriteAsync(PlannedObject planned, List<string> notes)
+    async Task<string?> WriteAsync(PlannedObject planned, Ownership ownership, List<string> notes)
     {
-        if (failedNamespaces.Contains((planned.Claim ?? planned.Key).Namespace))
-            return "not attempted, because its namespace was not restored";
+        if (
+            stopped.TryGetValue((planned.Claim ?? planned.Key).Namespace ?? "", out var cause)
+            && (cause.Namespace is null || !RestoreOrder.IsRestriction(planned.Key))
+        )
+            return $"not attempted, because {ObjectText.Title(cause)} was not restored";
         if (planned.Action == ObjectAction.Rebind)
             return await VolumeBindings.RebindAsync(server, planned, cancellation);
         if (planned.Action == ObjectAction.Replace && await HasChangedAsync(planned))
             return "it has changed since the plan was computed";
         var restored = await LoadAsync(planned);
         if (
-            planned.Action == ObjectAction.Create
-            && OmittedObjects.ReasonToSkip(planned.Key, restored.Resource) is { } reason
+            planned is { Action: ObjectAction.Create, Type: null }
+            && await OmittedObjects.ReasonToSkipAsync(history, planned.Key, restored.Resource, plan.To.Revision)
+                is { } reason
         )
         {
             notes.Add($"skipped, because {reason}");
@@ -82,8 +87,14 @@ sealed class RestoreRun(
             if (!outcome.IsOwn)
                 return outcome.Error;
         }
+        // The quota is still marked as unfinished here, so a later run waits for it too.
+        if (
+            planned.Key.Resource.Directory == RestoreOrder.Quotas
+            && await writer.AwaitQuotaAsync(restored) is { } error
+        )
+            return error;
         if (!Ownership.HasOwners(restored))
-            return await ownership.RestoreAsync(restored, failedUids, notes);
+            return await ownership.RestoreAsync(restored, notes);
         owned.Add((planned, restored, notes));
         return null;
     }
@@ -96,6 +107,7 @@ sealed class RestoreRun(
         type = await EncryptedValues.TypeOfAsync(new(server), key, cancellation)
             ?? throw new ConfigurationException("the API server does not serve its type");
         var resource = await new EncryptedValues(connection, cancellation).DecryptAsync(server, type, key, value);
+        owners.Add(key, resource);
         return RestoredObject.Mismatch(key, resource) is { } mismatch
             ? throw new ConfigurationException(mismatch)
             : new(key, type, resource);
@@ -104,8 +116,7 @@ sealed class RestoreRun(
     /// <summary>Compares contents instead of revisions, because controllers update the status all the time.</summary>
     async Task<bool> HasChangedAsync(PlannedObject planned)
     {
-        var current = (await new ObjectHistory(connection, cancellation).CurrentAsync(planned.Key))?.Value
-            ?? ByteString.Empty;
+        var current = (await history.CurrentAsync(planned.Key))?.Value ?? ByteString.Empty;
         return current != planned.Current
             && !(
                 KubernetesObject.Read(current) is { } now
@@ -128,16 +139,13 @@ sealed class RestoreRun(
 
     void RecordFailure(PlannedObject planned)
     {
-        if (planned.Action != ObjectAction.Create)
-            return;
-        if (OldUid(planned) is { } uid)
-            failedUids.Add(uid);
-        if (planned.Key.Resource.Directory == "namespaces")
-            failedNamespaces.Add(planned.Key.Name);
+        var key = planned.Key;
+        owners.AddMissing(key);
+        if (RestoreOrder.IsRestriction(key))
+            stopped.TryAdd(key.Namespace!, key);
+        else if (key.Resource.Directory == "namespaces" && planned.Action == ObjectAction.Create)
+            stopped[key.Name] = key;
     }
-
-    static string? OldUid(PlannedObject planned) =>
-        planned.Restored is { } value ? KubernetesObject.Read(value).Text("metadata", "uid") : null;
 
     static ObjectResult Result(PlannedObject planned, string? error, List<string> notes) =>
         new(

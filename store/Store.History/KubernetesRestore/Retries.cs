@@ -10,8 +10,9 @@ static class Retries
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    const int TransientAttempts = 3,
-        ConflictAttempts = 10;
+    public const int ConflictAttempts = 10;
+
+    const int TransientAttempts = 3;
 
     public static async Task<ApiResponse> SendAsync(
         ApiServer server,

@@ -19,11 +19,28 @@ static class VolumeBindings
         ClaimType = new("v1", Claims, "PersistentVolumeClaim", IsNamespaced: true);
 
     /// <summary>
-    /// Returns whether the object is a PVC with a volume. An interrupted restore may have created it.
+    /// Returns whether the object is a PVC that will exist. An interrupted restore may have created it.
     /// </summary>
-    public static bool NeedsVolume(PlannedObject planned) =>
-        planned is { Key.Resource.Directory: Claims, Action: not (ObjectAction.Skip or ObjectAction.Unrestorable) }
-        && ApiType.IsPathSegment(KubernetesObject.Read(planned.Restored!).Text("spec", "volumeName"));
+    public static bool IsClaim(PlannedObject planned) =>
+        planned is { Key.Resource.Directory: Claims, Action: not (ObjectAction.Skip or ObjectAction.Unrestorable) };
+
+    /// <summary>
+    /// Derives the UID and the volume name of a PVC from its bound volume, for use in place of an encrypted PVC.
+    /// </summary>
+    public static (string? Namespace, string? Name, JsonObject Claim)? ClaimOf(JsonObject volume) =>
+        volume.Text("status", "phase") == "Bound" && volume.At("spec", "claimRef") is { } reference
+            ? (
+                reference.Text("namespace"),
+                reference.Text("name"),
+                new JsonObject
+                {
+                    ["apiVersion"] = ClaimType.ApiVersion,
+                    ["kind"] = ClaimType.Kind,
+                    ["metadata"] = new JsonObject { ["uid"] = reference.Text("uid") },
+                    ["spec"] = new JsonObject { ["volumeName"] = volume.Text("metadata", "name") },
+                }
+            )
+            : null;
 
     public static bool WasBoundTo(JsonNode? volume, JsonNode claim) =>
         volume.Text("spec", "claimRef", "uid") is { } uid && uid == claim.Text("metadata", "uid");
@@ -40,7 +57,7 @@ static class VolumeBindings
         var isCreated = claim.Action == ObjectAction.Create;
         if (stored is not null && volume is null)
             return isCreated
-                ? [Note(claim, $"volume {key.Name} is encrypted; remove its claimRef.uid to rebind it")]
+                ? [Note(claim, $"volume {key.Name} cannot be read") with { Action = ObjectAction.Unrestorable }]
                 : [];
         // The driver deletes a volume as soon as its PVC is gone, unless the policy is Retain.
         var isRetained = volume.Text("spec", "persistentVolumeReclaimPolicy") == "Retain";

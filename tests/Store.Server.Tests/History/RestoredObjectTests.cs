@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.History.KubernetesRestore;
+using Store.Protocol.Mvccpb;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.KubernetesStoreTestBase;
@@ -23,7 +24,7 @@ public sealed class RestoredObjectTests
     [InlineData("pods/shop/a", "", false)]
     [InlineData("jobs/shop/a", "'ownerReferences':[{'kind':'CronJob','controller':true}]", true)]
     [InlineData("secrets/shop/a", "'ownerReferences':[{'kind':'Database','controller':true}]", false)]
-    [InlineData("persistentvolumeclaims/shop/a", "'ownerReferences':[{'apiVersion':'v1','kind':'Pod'}]", true)]
+    [InlineData("configmaps/shop/a", "'ownerReferences':[{'apiVersion':'v1','kind':'Pod'}]", false)]
     [InlineData("services/endpoints/shop/a", "'managedFields':[{'manager':'kube-controller-manager'}]", true)]
     [InlineData("services/endpoints/shop/a", "'managedFields':[{'manager':'kubectl'}]", false)]
     [InlineData("configmaps/shop/kube-root-ca.crt", "", true)]
@@ -198,6 +199,73 @@ public sealed class RestoredObjectTests
         var type = new ApiType("v1", "secrets", "Secret", IsNamespaced: true);
         Assert.Throws<Protocol.ConfigurationException>(() => type.ObjectPath(space, name));
         Assert.Equal("/api/v1/namespaces/shop/secrets/a%3Fb%23c", type.ObjectPath("shop", "a?b#c"));
+    }
+
+    [Fact]
+    public void An_encrypted_pod_is_not_assumed_to_have_a_controller() =>
+        Assert.False(OmittedObjects.IsRuntimeState(Key("pods/shop/a"), Json("k8s:enc:aesgcm:v1:one:")));
+
+    [Theory]
+    [InlineData("rbac.authorization.k8s.io/v1", "clusterroles", "a", "role", true)]
+    [InlineData("rbac.authorization.k8s.io/v1", "clusterroles", "a", "map", false)]
+    [InlineData("rbac.authorization.k8s.io/v1", "clusterroles", "victim", "role", false)]
+    [InlineData("rbac.authorization.k8s.io/v1", "clusterrolebindings", "a", "role", false)]
+    [InlineData("example.com/v1", "clusterroles", "a", "role", false)]
+    public void An_old_UID_identifies_only_the_object_that_had_it(
+        string version,
+        string plural,
+        string name,
+        string uid,
+        bool expected
+    )
+    {
+        var owners = new PlannedOwners();
+        owners.Add(Key("clusterroles/a"), Read("'uid':'role'", "'spec':{}"));
+        owners.Add(Key("configmaps/shop/a"), Read("'uid':'map'", "'spec':{}"));
+        var reference = new JsonObject
+        {
+            ["apiVersion"] = version,
+            ["name"] = name,
+            ["uid"] = uid,
+        };
+        Assert.Equal(expected, owners.Contains(reference, new(version, plural, "Object", IsNamespaced: false)));
+    }
+
+    [Fact]
+    public void A_missing_owner_is_recognized_without_its_UID_and_its_CRD()
+    {
+        var owners = new PlannedOwners();
+        owners.AddMissing(Key("example.com/things/shop/a"));
+        var reference = new JsonObject { ["apiVersion"] = "example.com/v1", ["name"] = "a" };
+        Assert.True(owners.IsMissing(reference, type: null, "shop"));
+        Assert.False(owners.IsMissing(reference, type: null, "bank"));
+        Assert.False(owners.IsMissing(reference, new("example.com/v1", "others", "Other", true), "shop"));
+    }
+
+    [Theory]
+    [InlineData(0, 10, 10, false, true, false)] // It is untouched after an interruption.
+    [InlineData(5, 5, 10, false, true, false)]
+    [InlineData(0, 10, 11, true, true, false)] // A watcher has patched it.
+    [InlineData(5, 5, 11, true, true, true)]
+    [InlineData(0, 10, 11, false, false, true)] // A user may have edited it since the interruption.
+    [InlineData(5, 0, 0, true, true, false)] // The garbage collector has deleted it.
+    [InlineData(5, 0, 0, false, false, false)]
+    [InlineData(0, 12, 12, true, false, false)] // Another client has created its own object.
+    [InlineData(5, 12, 12, true, false, true)]
+    public void A_temporary_write_is_rolled_back_or_reported(
+        long previous,
+        long created,
+        long modified,
+        bool isRecent,
+        bool rollsBack,
+        bool isConflict
+    )
+    {
+        var current = created == 0 ? null : new KeyValue { CreateRevision = created, ModRevision = modified };
+        Assert.Equal(
+            (rollsBack, isConflict),
+            TemporaryWrites.Decide(new() { ModRevision = previous }, written: 10, current, isRecent)
+        );
     }
 
     static KubernetesKey Key(string key) => KubernetesKey.Under("/", "/" + key)!;

@@ -6,7 +6,7 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// A one-node Kubernetes cluster on the store. Its API server has an unusual key prefix and encrypts Secrets.
+/// A one-node Kubernetes cluster on the store. Its API server has an unusual key prefix and encrypts Secrets and PVCs.
 /// </summary>
 public sealed class UndoCluster : IAsyncLifetime
 {
@@ -35,7 +35,7 @@ public sealed class UndoCluster : IAsyncLifetime
             apiVersion: apiserver.config.k8s.io/v1
             kind: EncryptionConfiguration
             resources:
-              - resources: [secrets]
+              - resources: [secrets, persistentvolumeclaims]
                 providers:
                   - aesgcm: {keys: [{name: one, secret: {{Convert.ToBase64String(
                 RandomNumberGenerator.GetBytes(32)

@@ -106,6 +106,31 @@ static class UndoManifests
         spec: {hard: {services: "5", secrets: "5"} }
         """;
 
+    /// <summary>A pod and a Job that are never scheduled, and one Service more than the later quota allows.</summary>
+    public const string Batch = """
+        apiVersion: v1
+        kind: Pod
+        metadata: {name: driver}
+        spec: {restartPolicy: Never, nodeSelector: {absent: "true"}, containers: [{name: a, image: a}]}
+        ---
+        apiVersion: batch/v1
+        kind: Job
+        metadata: {name: report}
+        spec:
+          template:
+            spec: {restartPolicy: Never, nodeSelector: {absent: "true"}, containers: [{name: a, image: a}]}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: a}
+        spec: {ports: [{port: 80}]}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: b}
+        spec: {ports: [{port: 80}]}
+        """;
+
     /// <summary>A custom resource that kubectl mistakes for a list of objects.</summary>
     public const string DisguisedList = """
         {"apiVersion": "den.example/v1", "kind": "Offer", "metadata": {"name": "gift"}, "items": [{
