@@ -12,9 +12,9 @@ public sealed partial class KubernetesUndoTests
     public async Task The_console_proxy_finds_a_deleted_namespace_and_restores_it_without_sending_Secret_data()
     {
         await cluster.RunAsync(
-            "kubectl create namespace kiosk; kubectl -n kiosk create configmap menu --from-literal=tea=green;"
-                + " kubectl -n kiosk create secret generic till --from-literal=pin=86427531;"
-                + " kubectl delete namespace kiosk"
+            "kubectl create namespace stall; kubectl -n stall create configmap menu --from-literal=tea=green;"
+                + " kubectl -n stall create secret generic till --from-literal=pin=86427531;"
+                + " kubectl delete namespace stall"
         );
         await using var console = await ConsoleProcess.StartAsync([
             $"--endpoints={cluster.Store[0].ClientUrl}",
@@ -22,13 +22,13 @@ public sealed partial class KubernetesUndoTests
         ]);
         await console.OpenSessionAsync();
         var group = await DeletionAsync();
-        Assert.Equal(("NAMESPACE_DELETION", "kiosk"), ((string?)group["type"], (string?)group["namespace"]));
+        Assert.Equal(("NAMESPACE_DELETION", "stall"), ((string?)group["type"], (string?)group["namespace"]));
         Assert.Contains(group["resources"]!.AsArray(), each => (string?)each!["resource"] == "secrets");
 
         var request = new JsonObject
         {
             ["prefix"] = (string?)group["prefix"],
-            ["namespace"] = "kiosk",
+            ["namespace"] = "stall",
             ["revision"] = (string?)group["restore_revision"],
             ["only_deleted"] = true,
         };
@@ -41,7 +41,7 @@ public sealed partial class KubernetesUndoTests
         var progress = await console.PostAsync("/local/restore/apply", apply);
         output.WriteLine(progress.Text);
         Assert.Equal((true, null), ((bool?)progress.Json["result"]!["done"], progress.Json["result"]!["failed"]));
-        var pin = (string)(await cluster.GetAsync("-n kiosk secret till"))["data"]!["pin"]!;
+        var pin = (string)(await cluster.GetAsync("-n stall secret till"))["data"]!["pin"]!;
         Assert.Equal("86427531", Encoding.UTF8.GetString(Convert.FromBase64String(pin)));
         Assert.DoesNotContain(pin, plan.Text + progress.Text, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Conflict, (await console.PostAsync("/local/restore/apply", apply)).Status);
@@ -50,7 +50,7 @@ public sealed partial class KubernetesUndoTests
 
         async Task<JsonNode> DeletionAsync()
         {
-            const string query = """{"key":"AA==","range_end":"AA==","namespace":"kiosk","deletions_only":true}""";
+            const string query = """{"key":"AA==","range_end":"AA==","namespace":"stall","deletions_only":true}""";
             var activity = await console.PostAsync("/v3/history/activity", query);
             output.WriteLine(activity.Text);
             return Assert.Single(activity.Json["result"]!["groups"]!.AsArray())!;

@@ -333,8 +333,8 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
                     : null,
             TimeSpan.FromMinutes(2)
         );
-        var now = await cluster.RevisionAsync();
-        string[] compaction = ["compaction", "--physical", now.ToString(CultureInfo.InvariantCulture)];
+        // A later revision may not be backed up yet, which would leave a gap between the backups and the history.
+        string[] compaction = ["compaction", "--physical", before.ToString(CultureInfo.InvariantCulture)];
         (await Etcdctl.RunAsync("3.5", cluster.Store[0].ClientUrl, compaction)).Succeeded();
     }
 
