@@ -38,6 +38,7 @@ sealed class GroupSummary(HistoryReader reader)
             Members = { MembersOf(keys, restoreRevision) },
             Truncated = group.IsTruncated || last.Deletion is { IsPartial: true },
             Terminating = last.Deletion is { IsTerminating: true },
+            CreatedThenChanged = keys.Count(change => IsCreatedThenChanged(change, restoreRevision)),
         };
         foreach (var type in types.Take(MaxResources))
         {
@@ -63,6 +64,9 @@ sealed class GroupSummary(HistoryReader reader)
         : last.Key.History.IsCreation(last.Index) || !last.Key.History.ExistedAt(restoreRevision) ? ChangeKind.Created
         : ChangeKind.Changed;
 
+    static bool IsCreatedThenChanged(FoundChange last, long restoreRevision) =>
+        NetKind(last, restoreRevision) == ChangeKind.Created && !last.Key.History.IsCreation(last.Index);
+
     static ChangeCounts CountsOf(IEnumerable<FoundChange> keys, long restoreRevision)
     {
         var counts = keys.CountBy(change => NetKind(change, restoreRevision)).ToDictionary();
@@ -86,6 +90,7 @@ sealed class GroupSummary(HistoryReader reader)
             Revision = change.Revision,
             Resource = resource?.ToString() ?? "",
             Name = resource is null ? "" : ChangeCollector.NameOf(key),
+            CreatedThenChanged = IsCreatedThenChanged(change, restoreRevision),
         };
 
     /// <summary>The keys are sorted, so the first and the last one determine the common prefix.</summary>

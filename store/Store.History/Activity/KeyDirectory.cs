@@ -12,20 +12,9 @@ namespace Store.History.Activity;
 sealed record KeyDirectory(ByteString Prefix, KubernetesResource? Resource, string Namespace)
 {
     /// <summary>Whether Kubernetes writes these keys continuously, without any action by a user.</summary>
-    public bool IsHeartbeat { get; init; } =
-        Resource?.Directory
-        is "events"
-            or "leasecandidates"
-            or "leases"
-            or "masterleases"
-            or "peerserverleases"
-            or "ranges";
+    public bool IsHeartbeat { get; init; } = Resource is { IsHeartbeat: true };
 
-    /// <summary>
-    /// Whether updates count as heartbeats. Kubelets report the status of Nodes, and the index does not show which
-    /// fields an update changed.
-    /// </summary>
-    public bool UpdatesAreHeartbeats => IsHeartbeat || Resource is { Group: "", Plural: "nodes" };
+    public bool UpdatesAreHeartbeats => IsHeartbeat || Resource is { UpdatesAreHeartbeats: true };
 
     public bool HoldsNamespaces => Resource is { Group: "", Plural: "namespaces" };
 

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
+using Store.State;
 
 namespace Store.History.Kubernetes;
 
@@ -42,6 +43,7 @@ static class DisplayValues
         foreach (var change in ChangesOf(response))
         {
             var (before, after) = (change.Before?.Value, change.After?.Value);
+            change.Heartbeat = display != ValueDisplay.MaskedSecrets && IsHeartbeat(change);
             var first = Convert(change.Before, after, "before", display);
             var second = Convert(change.After, before, "after", display);
             (change.Kubernetes, change.Masked) = (first.IsObject || second.IsObject, first.IsMasked || second.IsMasked);
@@ -57,6 +59,14 @@ static class DisplayValues
             ? copy.Value.ToStringUtf8()
             : null;
     }
+
+    static bool IsHeartbeat(Change change) =>
+        Keyspace.WithoutPrefix(change.Key.Span).SequenceEqual(KubernetesKey.CompactRevision)
+        || (
+            (change.After ?? change.Before) is { } stored
+            && KubernetesKey.Of(change.Key.Span, stored.Value.Span)?.Resource is { } resource
+            && (change.Kind == ChangeKind.Changed ? resource.UpdatesAreHeartbeats : resource.IsHeartbeat)
+        );
 
     static (bool IsObject, bool IsMasked) Convert(
         KeyValue? keyValue,

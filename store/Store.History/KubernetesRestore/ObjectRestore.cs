@@ -56,7 +56,7 @@ public sealed class ObjectRestore(HistoryConnection connection, ApiServer server
     {
         var writes = objects.Where(planned => planned.IsWrite).ToList();
         if (request.User is null && writes.Exists(planned => ObjectText.IsBinding(planned.Key)))
-            yield return "The role bindings are restored with your permissions. Review what they grant.";
+            yield return "Restored role bindings grant access again, even if it was revoked on purpose. Review them.";
         if (writes.Exists(planned => planned.Restored is { } value && KubernetesObject.IsEncrypted(value)))
             yield return "Each encrypted value is briefly written to the store, so that the API server can decrypt it.";
         if (

@@ -82,6 +82,16 @@ public sealed record KubernetesResource(string? Group, string Plural, string Dir
                 or "replicasets"
                 or "services/endpoints";
 
+    /// <summary>Whether Kubernetes writes these objects continuously, without any action by a user.</summary>
+    public bool IsHeartbeat =>
+        Directory is "events" or "leasecandidates" or "leases" or "masterleases" or "peerserverleases" or "ranges";
+
+    /// <summary>
+    /// Whether updates count as heartbeats. Kubelets report the status of Nodes, and the index does not show which
+    /// fields an update changed.
+    /// </summary>
+    public bool UpdatesAreHeartbeats => IsHeartbeat || this is { Group: "", Plural: "nodes" };
+
     /// <summary>Returns the name that kubectl accepts, such as "secrets" or "deployments.apps".</summary>
     public override string ToString() => Group is { Length: > 0 } ? $"{Plural}.{Group}" : Plural;
 

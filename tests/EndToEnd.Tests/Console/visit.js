@@ -185,6 +185,34 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await shows('level: info');
   assert.doesNotMatch(await text(), /Edit|Delete\b/, 'objects are read-only');
 
+  // An edit is recognizable in the group that created the object, and each view of it offers the previous version.
+  const settings = { key: base64('/registry/configmaps/edited/settings') };
+  const { header: creation } = await post('kv/put', { ...settings, value: object }, token);
+  await post('kv/put', { ...settings, value: btoa(atob(object).replace('info', 'warn')) }, token);
+  const editViews = {
+    'changes//registry/configmaps/edited/': ['ConfigMap settings created in edited, then changed'],
+    'changes//registry/configmaps/edited/?view=revisions': ['changed'],
+    'keys//registry/configmaps/edited/': ['settings', 'Last change'],
+  };
+  for (const [place, rows] of Object.entries(editViews)) {
+    await go(place);
+    for (const row of rows) await click(row);
+    await page.waitForSelector('.diff .removed ::-p-text(info)');
+    await click('Restore the previous version');
+    await shows(`store restore /registry/configmaps/edited/settings --to ${creation.revision}`);
+    await click('Close');
+  }
+
+  // The prefix applies while it is typed, and heartbeats are hidden until requested.
+  const leader = base64(JSON.stringify({ kind: 'Lease', apiVersion: 'coordination.k8s.io/v1' }));
+  await post('kv/put', { key: base64('/registry/leases/shop/leader'), value: leader }, token);
+  await go('changes/?view=revisions');
+  await shows('1 heartbeat hidden');
+  await field('Key prefix').fill('/registry/leases/');
+  await hides('/registry/configmaps/');
+  await toggle('Show heartbeats');
+  await shows('/registry/leases/shop/leader');
+
   // Without a proxy, the console shows the restore command. It must be quoted, because a name may contain anything.
   const role = { key: base64('/registry/configmaps/shop/$(id) it\'s') };
   await post('kv/put', { ...role, value: object }, token);

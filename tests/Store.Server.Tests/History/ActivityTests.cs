@@ -56,6 +56,19 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    public async Task An_update_is_recognizable_in_the_group_that_created_the_object()
+    {
+        var tenant = await member.Cluster.CreateTenantAsync("edited");
+        foreach (var name in new[] { "a", "b", "b" })
+            await tenant.PutAsync($"/a/configmaps/shop/{name}", ConfigMap);
+
+        var group = Assert.Single((await ActivityAsync(tenant, "/a/")).Groups);
+
+        Assert.Equal((2, 1), (group.Counts.Created, group.CreatedThenChanged));
+        Assert.Equal([false, true], group.Members.Select(each => each.CreatedThenChanged));
+    }
+
+    [Fact]
     public async Task Only_the_latest_deletions_of_one_namespace_are_grouped()
     {
         var tenant = await member.Cluster.CreateTenantAsync("repeated");

@@ -41,14 +41,21 @@ const permissionRows = ({ name, perm = [] }) =>
 
 export function Access({ user }) {
   const { value, error } = useQuery(signal => read(user, signal), [user]);
+  const { value: status, error: statusError } = useQuery(signal => call('auth/status', {}, signal), []);
   return html`
     <${Heading} title="Access" />
-    <${Failure} error=${error} />
-    ${!user && html`
+    <${Failure} error=${error ?? statusError} />
+    ${status && !status.enabled && html`
       <${Notice}>
-        You are not logged in. If authentication is disabled, any client that can connect has full access. To enable
-        authentication, run <code>etcdctl auth enable</code>.
+        <strong>Authentication is disabled.</strong> Any client that can connect has full access, so only client
+        certificates and the network restrict it.
+      <//>
+      <${Notice} level="warning">
+        <code>etcdctl auth enable</code> locks out every client that has no user, including a Kubernetes API server.
+        First create a user with a role for each client. A certificate's common name is its user name.
       <//>`}
+    ${status?.enabled && !user && html`
+      <${Notice}><strong>Authentication is enabled.</strong> Your client certificate identifies you.<//>`}
     ${value && html`
       <${Card} title="Users" flush>
         <${Table} title="Users" columns=${['User', 'Roles']}

@@ -3,7 +3,7 @@ import { collect } from './api.js';
 import { shown } from './bytes.js';
 import { time } from './format.js';
 import { Group, idOf } from './groups.js';
-import { Card, Check, Empty, Failure, Heading, Loading, Notice, Switch, link } from './parts.js';
+import { Card, Check, Empty, Failure, Filter, Heading, Loading, Notice, Switch, link } from './parts.js';
 import { useQuery } from './query.js';
 import { useReadableRange } from './ranges.js';
 import { Revisions } from './revisions.js';
@@ -58,16 +58,14 @@ export function Changes({ path, parameters, user, proxy }) {
         value=${view} onChange=${setView} />
     <//>
     <div class="bar">
-      <input class="wide" aria-label="Key prefix" placeholder="Key prefix" defaultValue=${shown(place.name)}
-        key=${place.name} onChange=${event => setPrefix(event.target.value)} />
+      <${Filter} kind="wide" title="Key prefix" value=${shown(place.name)} onChange=${setPrefix} />
       ${choice}
       ${isGrouped && html`
-        <input aria-label="Kubernetes namespace" placeholder="Kubernetes namespace" defaultValue=${namespace}
-          onChange=${event => setNamespace(event.target.value.trim())} />`}
+        <${Filter} title="Kubernetes namespace" value=${namespace} onChange=${text => setNamespace(text.trim())} />`}
       <${Check} value=${deletionsOnly} onChange=${setDeletionsOnly}>Deletions only<//>
-      ${isGrouped && html`<${Check} value=${withHeartbeats} onChange=${setWithHeartbeats}>Show heartbeats<//>`}
+      <${Check} value=${withHeartbeats} onChange=${setWithHeartbeats}>Show heartbeats<//>
     </div>
-    <${Timeline} title="Timeline" fields=${place.fields} withHeartbeats=${withHeartbeats || !isGrouped}
+    <${Timeline} title="Timeline" fields=${place.fields} withHeartbeats=${withHeartbeats}
       selectedMs=${picked?.start} onSelect=${setPicked}>
       ${picked && html`
         <div class="actions">

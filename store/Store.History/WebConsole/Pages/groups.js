@@ -4,7 +4,7 @@ import { range, shown } from './bytes.js';
 import { ChangeBadge, KeyDiff } from './change.js';
 import { ago, count, plural, tally, time } from './format.js';
 import { Icon } from './icons.js';
-import { Badge, Disclosure } from './parts.js';
+import { Badge, Disclosure, link } from './parts.js';
 
 const KINDS_SHOWN = 5;
 
@@ -33,7 +33,9 @@ export function titleOf(group) {
     : kubernetes ? `${resources[0].kind || resources[0].resource} ${members[0].name}` : shown(atob(members[0].key));
   const place = kubernetes ? namespace && ` in ${namespace}`
     : total(counts) > 1 && group.prefix && ` in ${shown(prefixOf(group))}`;
-  return `${subject} ${verbOf(group)}${place || ''}`;
+  const edited = verbOf(group) === 'created' && group.created_then_changed;
+  const later = edited && (total(counts) > 1 ? `, ${count(edited)} of them then changed` : ', then changed');
+  return `${subject} ${verbOf(group)}${place || ''}${later || ''}`;
 }
 
 /** Formats "2 NetworkPolicies" by combining the kind's capitalization with the resource's plural ending. */
@@ -53,6 +55,7 @@ function detailsOf(group) {
       ? `${group.truncated ? 'At least ' : ''}${plural(counts.deleted, 'object')}`
       : isMixed && tally([counts.created, 'created'], [counts.changed, 'changed'], [counts.deleted, 'deleted']),
     total(counts) > 1 && kinds.join(', '),
+    time(group.first_time_ms) !== time(group.last_time_ms) && `since ${time(group.first_time_ms)}`,
   ].filter(part => part).join(' \u00b7 ')
     || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
 }
@@ -90,14 +93,24 @@ function Members({ group, undo }) {
   const { members = [], resources = [], kubernetes, restore_revision: from, last_revision: to } = group;
   const kinds = Object.fromEntries(resources.map(({ resource, kind }) => [resource, kind || resource]));
   const isRestorable = group.type !== 'HEARTBEATS' && !isNamespaceDeletion(group);
-  const row = member => html`
-    <${Disclosure} key=${member.key} kind="change" isOpen=${members.length === 1}
-      action=${isRestorable && undo.button({ ...member, kubernetes }, from)} summary=${html`
-        <${ChangeBadge} kind=${member.kind ?? 'CHANGED'} />
-        ${kubernetes && html`<span class="kind">${kinds[member.resource] ?? member.resource}</span>`}
-        <code>${member.name ?? shown(atob(member.key))}</code>`}>
-      <${KeyDiff} name=${member.key} from=${from} to=${member.revision ?? to} />
-    <//>`;
+  const row = member => {
+    // The net effect of a creation would hide a later edit, so the latest update is shown instead.
+    const isEdited = member.created_then_changed;
+    const [kind, before] = isEdited ? ['CHANGED', String(member.revision - 1)] : [member.kind ?? 'CHANGED', from];
+    return html`
+      <${Disclosure} key=${member.key} kind="change" isOpen=${members.length === 1}
+        action=${isRestorable && undo.button({ key: member.key, kind, kubernetes }, before)} summary=${html`
+          ${isEdited ? html`<${Badge} level="warning">created, then changed<//>`
+            : html`<${ChangeBadge} kind=${kind} />`}
+          ${kubernetes && html`<span class="kind">${kinds[member.resource] ?? member.resource}</span>`}
+          <code>${member.name ?? shown(atob(member.key))}</code>`}>
+        <p class="bar faint">
+          ${isEdited && html`<span>The diff shows its last change in this group.</span>`}
+          <a class="button" href=${link('changes', atob(member.key), { view: 'revisions' })}>Show each change</a>
+        </p>
+        <${KeyDiff} name=${member.key} from=${before} to=${member.revision ?? to} />
+      <//>`;
+  };
   const hidden = total(group.counts) - members.length;
   return html`
     <div class="list">${members.map(row)}</div>
@@ -109,7 +122,7 @@ export function Group({ group, undo, place }) {
   const summary = html`
     <span class="avatar ${isDeletion(group) ? 'critical' : ''}"><${Icon} name=${icon} /></span>
     <span class="text"><strong>${titleOf(group)}</strong><small>${detailsOf(group)}</small></span>
-    <span class="when">${time(group.first_time_ms)}<small>${ago(group.first_time_ms)}</small></span>`;
+    <span class="when">${time(group.last_time_ms)}<small>${ago(group.last_time_ms)}</small></span>`;
   return html`
     <${Disclosure} kind="group" summary=${summary}
       action=${html`<span class="action"><${Action} ...${{ group, undo, place }} /></span>`}>

@@ -61,6 +61,7 @@ function Outcome({ run }) {
     return html`
       <${Failure} error=${run.error} />
       <p>The restore is incomplete. Plan it again to restore the remaining objects.</p>`;
+  const hasCreated = [...run.results.values()].some(({ outcome }) => outcome === 'created');
   return failed > 0
     ? html`
       <${Notice} level="critical">
@@ -69,8 +70,8 @@ function Outcome({ run }) {
       <//>`
     : html`
       <${Notice} level="ok">
-        <strong>Restored ${plural(restored, 'object')}.</strong> Controllers now recreate their pods and other
-        dependent objects.
+        <strong>Restored ${plural(restored, 'object')}.</strong>
+        ${hasCreated && ' Controllers recreate any dependent objects, such as pods.'}
       <//>`;
 }
 

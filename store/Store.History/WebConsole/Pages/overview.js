@@ -67,8 +67,9 @@ function Stats({ cluster: { status, health, backups } }) {
       <${Stat} title="Data" value=${size(used)}>
         ${quota > 0 ? html`quota ${size(quota)}<${Meter} value=${used / quota} />` : `${size(status.dbSize)} on disk`}
       <//>
-      <${Stat} title="Undo window" value=${oldest?.time_ms ? duration(Date.now() - oldest.time_ms) : '\u2013'}>
-        ${oldest && `since revision ${count(oldest.revision)}`}
+      <${Stat} title="History reaches back"
+        value=${oldest?.time_ms ? duration(Date.now() - oldest.time_ms) : '\u2013'}>
+        ${oldest && `to revision ${count(oldest.revision)}`}
       <//>
       <${Stat} title="Last backup" value=${latest ? ago(latest) : 'None'}>
         <a href=${link('backups')}>

@@ -48,6 +48,22 @@ export const Check = ({ value, onChange, children }) => html`
     <input type="checkbox" checked=${value} onChange=${event => onChange(event.target.checked)} />${children}
   </label>`;
 
+const TYPING_PAUSE_MS = 300;
+
+/** A text field that applies while the user types. Applying on blur would move the target of the next click. */
+export function Filter({ title, kind, value, onChange }) {
+  const input = useRef();
+  const timer = useRef();
+  useEffect(() => {
+    if (document.activeElement !== input.current) input.current.value = value;
+  }, [value]);
+  const onInput = ({ target }) => {
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => onChange(target.value), TYPING_PAUSE_MS);
+  };
+  return html`<input ref=${input} class=${kind} aria-label=${title} placeholder=${title} onInput=${onInput} />`;
+}
+
 /** A choice between a few options, which map values to labels. */
 export const Switch = ({ title, options, value, onChange }) => html`
   <div class="switch" role="group" aria-label=${title}>

@@ -6,6 +6,7 @@ import { Dialog } from './parts.js';
 
 /** The label of the button that reverses one kind of change. */
 const UNDO_LABELS = { CREATED: 'Delete key', CHANGED: 'Restore old value', DELETED: 'Restore key' };
+const OBJECT_LABELS = { CHANGED: 'Restore the previous version', DELETED: 'Restore object' };
 
 /** Provides a page with the restore dialogs. The page must render `view`, and reloads its data in `onChanged`. */
 export function useUndo(proxy, onChanged) {
@@ -22,7 +23,7 @@ export function useUndo(proxy, onChanged) {
   /** Returns the button that restores one key to a revision. An object that was created is deleted with kubectl. */
   const button = ({ key, kind, kubernetes }, revision, style = 'quiet') => {
     if (kubernetes && kind === 'CREATED') return null;
-    const label = kubernetes ? 'Restore object' : UNDO_LABELS[kind];
+    const label = (kubernetes ? OBJECT_LABELS : UNDO_LABELS)[kind];
     const title = `${label}: ${shown(atob(key))}`;
     const open = kubernetes
       ? () => restoreObjects(title, { keys: [key], revision })

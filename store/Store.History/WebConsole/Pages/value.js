@@ -1,10 +1,10 @@
 import { html, useState } from './libraries.js';
 import { call, collect } from './api.js';
 import { bytesOfText, range, shown } from './bytes.js';
-import { Reveal } from './change.js';
+import { KeyDiff, Reveal } from './change.js';
 import { Diff } from './diff.js';
 import { count, readable, size, time } from './format.js';
-import { Failure, Loading, Notice } from './parts.js';
+import { Disclosure, Failure, Loading, Notice } from './parts.js';
 import { useQuery } from './query.js';
 import { useUndo } from './undo.js';
 
@@ -28,6 +28,16 @@ function Missing({ last, undo, draft }) {
     </p>
     ${isDeleted && undo.button(last, String(last.position.revision - 1), 'main')}
     ${draft !== null && html`<p>Your edits were not saved:</p><pre class="value">${draft}</pre>`}`;
+}
+
+function LastChange({ last, undo }) {
+  const [from, to] = [String(last.position.revision - 1), last.position.revision];
+  return html`
+    <div class="list">
+      <${Disclosure} kind="change" summary="Last change" action=${!last.heartbeat && undo.button(last, from)}>
+        <${KeyDiff} name=${last.key} change=${last} from=${from} to=${to} />
+      <//>
+    </div>`;
 }
 
 /** Restores CRLF line endings, which a text area normalizes to \n. */
@@ -96,6 +106,7 @@ export function Value({ name, proxy, onChanged }) {
       <p class="faint">${describe(value)}</p>
       ${(masked || isRevealed) && html`<${Reveal} isRevealed=${isRevealed} onChange=${setReveal} />`}
       ${draft !== null ? html`<${Editor} stored=${raw} draft=${draft} onInput=${setDraft} onSave=${save} />` : html`
+        ${last?.kubernetes && last.kind === 'CHANGED' && html`<${LastChange} last=${last} undo=${undo} />`}
         <pre class="value" tabindex="0">${text}</pre>
         ${isReadOnly ? html`<p class="faint">This is a Kubernetes object. Use kubectl to change it.</p>` : html`
           <div class="actions">
