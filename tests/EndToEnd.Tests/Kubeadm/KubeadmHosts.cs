@@ -10,6 +10,11 @@ public static class KubeadmHosts
     /// <summary>The xunit collection of all test classes that use the hosts.</summary>
     public const string Collection = "Kubeadm";
 
+    /// <summary>
+    /// By default, all pods together get the CPU share of one process, so other tests would starve them.
+    /// </summary>
+    const string CpuShares = "/sys/fs/cgroup/cpu/kubeadm-hosts/cpu.shares";
+
     internal static string Script => Path.Combine(Binaries.KubeadmScripts!, "hosts");
 
     /// <summary>
@@ -26,6 +31,8 @@ public static class KubeadmHosts
         {
             foreach (var host in hosts)
                 await RunAsync("up", $"{host.Number}");
+            if (File.Exists(CpuShares))
+                await File.WriteAllTextAsync(CpuShares, "8192", TestContext.Current.CancellationToken);
             await test(hosts);
         }
         catch
