@@ -40,10 +40,13 @@ sealed class GroupSummary(HistoryReader reader)
             Terminating = last.Deletion is { IsTerminating: true },
             CreatedThenChanged = keys.Count(change => IsCreatedThenChanged(change, restoreRevision)),
         };
+        var existsAgain =
+            last.Deletion is { IsTerminating: false }
+            && keys.Exists(change => change.Key is { Directory.HoldsNamespaces: true, History.Exists: true });
         foreach (var type in types.Take(MaxResources))
         {
             if (last.Type is GroupType.Deletions or GroupType.NamespaceDeletion)
-                summary.Restorable += CountRestorable(type, restoreRevision);
+                summary.Restorable += CountRestorable(type, restoreRevision, existsAgain);
             if (type.Key is { } resource)
                 summary.Resources.Add(
                     new ResourceChanges
@@ -105,12 +108,17 @@ sealed class GroupSummary(HistoryReader reader)
     /// Counts the missing keys of one type. Lock keys and the Jobs of a CronJob are deleted routinely, so a type is not
     /// counted if its first few keys all had a lease or a controller.
     /// </summary>
-    int CountRestorable(IGrouping<KubernetesResource?, FoundChange> type, long restoreRevision)
+    /// <param name="existsAgain">
+    /// Whether the deleted namespace exists again. An object that came back with it and is missing now belongs to a
+    /// later deletion.
+    /// </param>
+    int CountRestorable(IGrouping<KubernetesResource?, FoundChange> type, long restoreRevision, bool existsAgain)
     {
         var missing = type.Where(change =>
                 change.Key.History is { Exists: false } history
                 && history.IsDeletion(change.Index)
                 && history.ExistedAt(restoreRevision)
+                && !(existsAgain && history.LastRevision > change.Revision)
             )
             .ToList();
         var isRoutine =

@@ -50,8 +50,10 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
         Assert.Equal((Bytes("/a/configmaps/shop/a"), "a"), (group.Members[0].Key, group.Members[0].Name));
 
         await CreateShopAsync(tenant, "/a/");
+        await tenant.RemoveAsync("/a/configmaps/shop/a");
         var groups = (await ActivityAsync(tenant, "/a/", new() { Namespace = "shop" })).Groups;
         Assert.Equal(0, groups.Single(each => each.Type == GroupType.NamespaceDeletion).Restorable);
+        Assert.Equal(1, groups.Single(each => each.Type == GroupType.Deletions).Restorable);
         Assert.All(groups, each => Assert.Equal("shop", each.Namespace));
     }
 
