@@ -1,15 +1,16 @@
-using LocalCluster;
-
 namespace Benchmarks;
 
 /// <summary>The results of one workload on one target, summed over all rounds.</summary>
 /// <param name="Outstanding">The number of requests in flight, or the number of writers for the watch workload.</param>
-sealed record Measurement(Product Product, int Members, string Workload, int Outstanding)
+sealed record Measurement(Contender Contender, int Members, string Workload, int Outstanding)
 {
     public long Succeeded { get; private set; }
     public long Failed { get; private set; }
     public TimeSpan Elapsed { get; private set; }
     public TimeSpan Cpu { get; private set; }
+
+    /// <summary>The CPU time of the load generator, which shares the cores with the members.</summary>
+    public TimeSpan GeneratorCpu { get; set; }
     public Histogram Latency { get; } = new();
 
     /// <summary>The highest resident memory usage of any member.</summary>

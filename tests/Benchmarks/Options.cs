@@ -7,15 +7,18 @@ namespace Benchmarks;
 sealed record Options
 {
     public const string Usage = """
-        Benchmarks the store against etcd on this machine. Both use the same disk with fsync enabled and run in
+        Benchmarks the store against etcd on this machine. Both use TLS and the same disk with fsync enabled, and run in
         alternating rounds. The results and ratios are printed to standard output as Markdown.
 
         Options:
           --quick               Run one short round of each workload (about 2 minutes).
           --only A,B            Workloads to run: start, put, cas, get, range, watch, memory (default: all).
-          --members N,M         Cluster sizes (default: 1,3).
+          --members N,M         Cluster sizes (default: 3).
           --outstanding N,M     Numbers of requests in flight (default: 1,64,256).
           --targets A,B         Products to measure (default: etcd,store).
+          --baseline PATH       Compare the store with this store binary instead of etcd. With --tenants, also compare
+                                the throughput without tenants.
+          --plaintext           Switch off TLS, which otherwise protects clients and peers with client certificates.
           --seconds S           Duration of one round, in seconds (default: 2).
           --rounds N            Number of rounds per product (default: 2).
           --warm S              Warm-up time per cluster, in seconds (default: 10).
@@ -33,7 +36,6 @@ sealed record Options
           --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
           --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).
-          --baseline PATH       With --tenants, also compare the throughput without tenants with another store binary.
           --scale               Run the workloads and all long benchmarks, with --keys 1000000,10000000 (about
                                 45 minutes and 40 GB of disk space).
 
@@ -45,7 +47,7 @@ sealed record Options
     static readonly string[] KnownWorkloads = ["start", "put", "cas", "get", "range", "watch", "memory"];
 
     public IReadOnlyList<string> Workloads { get; init; } = KnownWorkloads;
-    public IReadOnlyList<int> Members { get; init; } = [1, 3];
+    public IReadOnlyList<int> Members { get; init; } = [3];
     public IReadOnlyList<int> Outstanding { get; init; } = [1, 64, 256];
     public IReadOnlyList<Product> Targets { get; init; } = [Product.Etcd, Product.Store];
     public TimeSpan MeasurementDuration { get; init; } = TimeSpan.FromSeconds(2);
@@ -53,6 +55,13 @@ sealed record Options
     public TimeSpan WarmUpDuration { get; init; } = TimeSpan.FromSeconds(10);
     public int Rounds { get; init; } = 2;
     public bool LoadAll { get; init; }
+    public bool Plaintext { get; init; }
+
+    /// <summary>The servers to compare.</summary>
+    public IReadOnlyList<Contender> Contenders =>
+        Baseline is null
+            ? [.. Targets.Select(Contender.Of)]
+            : [new("baseline", Product.Store, Baseline), Contender.Store];
 
     /// <summary>
     /// Whether the standard workloads run in addition to the long-running benchmarks. By default, selecting a
@@ -75,7 +84,7 @@ sealed record Options
     /// <summary>The write rate limit of the flooding tenant in bytes per second, or zero for the default.</summary>
     public long FloodLimit { get; init; }
 
-    /// <summary>The path of an earlier store binary for the tenant benchmark, or <c>null</c>.</summary>
+    /// <summary>The path of a store binary to compare with, or <c>null</c>.</summary>
     public string? Baseline { get; init; }
     public string DirectoryPath { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
 
@@ -111,6 +120,7 @@ sealed record Options
                 WarmUpDuration = TimeSpan.FromSeconds(4),
                 Rounds = 1,
             },
+            "--plaintext" => this with { Plaintext = true },
             "--scale" => With("--pauses")!.With("--kubernetes")!.With("--tenants")! with
             {
                 Scale = true,

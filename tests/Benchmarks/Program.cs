@@ -34,7 +34,8 @@ try
         foreach (var size in options.Members)
             await new WorkloadBenchmark(options, size, results).RunAsync(stop.Token);
         Console.WriteLine(Tables.Render(results));
-        Console.WriteLine(Goals.Render(results));
+        if (options.Baseline is null)
+            Console.WriteLine(Goals.Render(results));
         results.Clear();
     }
     if (options.Revisions > 0)

@@ -5,54 +5,69 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
-/// <summary>A product under test, with its cluster, its leader and the state of its workloads.</summary>
+/// <summary>A server under test, with its cluster, its leader and the state of its workloads.</summary>
 sealed class Target : IAsyncDisposable
 {
     // Both products get an 8 GiB quota, so that neither runs out of space in a long run.
     const string Quota = "8589934592";
     const int PutsPerTransaction = 100;
 
-    readonly LoopbackCluster cluster;
     readonly CompareAndSwapWorkload compareAndSwap = new();
+    readonly bool loadAll;
 
-    Target(LoopbackCluster cluster, MemberProcess leader, bool loadAll)
+    /// <summary>Configures the cluster without starting it.</summary>
+    public Target(Contender contender, int size, Options options)
     {
-        this.cluster = cluster;
-        Leader = leader;
-        Servers =
-        [
-            .. (loadAll ? cluster.Members : [leader]).Select(m => new IPEndPoint(IPAddress.Loopback, m.ClientPort)),
-        ];
-    }
-
-    public Product Product => cluster.Product;
-    public MemberProcess Leader { get; }
-    public IPEndPoint[] Servers { get; }
-
-    public static async Task<Target> StartAsync(
-        Product product,
-        int size,
-        Options options,
-        CancellationToken cancellationToken
-    )
-    {
-        Directory.CreateDirectory(options.DirectoryPath);
-        var members = await LoopbackCluster.StartAsync(
-            product,
+        (Contender, loadAll) = (contender, options.LoadAll);
+        Cluster = LoopbackCluster.Create(
+            contender.Product,
             size,
-            cancellationToken,
-            options.DirectoryPath,
+            Directory.CreateDirectory(options.DirectoryPath).FullName,
+            options.Plaintext ? null : new ClusterCertificates(),
             ["--quota-backend-bytes", Quota]
         );
-        return new Target(members, await members.LeaderAsync(cancellationToken), options.LoadAll);
+        foreach (var member in Cluster.Members)
+            member.Program = contender.Program ?? member.Program;
+        Leader = Cluster[0];
+    }
+
+    public Contender Contender { get; }
+    public LoopbackCluster Cluster { get; }
+
+    /// <summary>The member that was the leader when <see cref="StartAsync"/> returned.</summary>
+    public MemberProcess Leader { get; private set; }
+
+    /// <summary>Starts the members and waits for a leader.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        foreach (var member in Cluster.Members)
+            member.Start();
+        await Cluster.WaitUntilReadyAsync(cancellationToken);
+        Leader = await Cluster.LeaderAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Connects a load generator. The requests in flight are split evenly into connections and streams. For example, 64
+    /// requests use 8 connections with 8 streams each.
+    /// </summary>
+    public LoadLoop Connect(IWorkload workload, int outstanding)
+    {
+        var connections = Math.Max(1, (int)Math.Sqrt(outstanding));
+        return new(
+            [.. (loadAll ? Cluster.Members : [Leader]).Select(m => new IPEndPoint(IPAddress.Loopback, m.ClientPort))],
+            workload,
+            connections,
+            outstanding / connections,
+            certificates: Cluster.Certificates
+        );
     }
 
     /// <summary>Returns the total CPU time that all members have used so far.</summary>
-    public TimeSpan Cpu() => cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
+    public TimeSpan Cpu() => Cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
 
-    public IEnumerable<long> ResidentBytes() => cluster.Members.Select(m => m.ResidentBytes());
+    public IEnumerable<long> ResidentBytes() => Cluster.Members.Select(m => m.ResidentBytes());
 
-    public string Logs() => cluster.Logs();
+    public string Logs() => Cluster.Logs();
 
     /// <summary>
     /// Returns a new workload. The compare-and-swap workload is reused, because it tracks revisions for the lifetime of
@@ -93,5 +108,9 @@ sealed class Target : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await Cluster.DisposeAsync();
+        Cluster.Certificates?.Dispose();
+    }
 }

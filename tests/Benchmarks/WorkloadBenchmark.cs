@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Net;
-using LocalCluster;
 
 namespace Benchmarks;
 
 /// <summary>
-/// Compares etcd and the store at the same cluster size. Both clusters are started, filled and warmed up, and then
-/// measured in alternating rounds, so that temporary noise on the machine affects both.
+/// Compares the store with etcd or a baseline build at the same cluster size. Both clusters are started, filled and
+/// warmed up, and then measured in alternating rounds, so that temporary noise on the machine affects both.
 /// </summary>
 sealed class WorkloadBenchmark(Options options, int size, List<Measurement> results)
 {
@@ -31,17 +30,16 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
     /// </summary>
     async Task MeasureStartAsync(CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(options.DirectoryPath);
-        var measurements = options.Targets.ToDictionary(t => t, t => new Measurement(t, size, "start", 1));
+        var measurements = options.Contenders.ToDictionary(t => t, t => new Measurement(t, size, "start", 1));
         for (var round = 0; round <= Starts; round++)
         {
-            foreach (var (product, measurement) in measurements)
+            foreach (var (contender, measurement) in measurements)
             {
-                await using var cluster = LoopbackCluster.Create(product, size, options.DirectoryPath);
-                var elapsed = await FirstPut.AfterStartAsync(cluster, cancellationToken);
+                await using var target = new Target(contender, size, options);
+                var elapsed = await FirstPut.AfterStartAsync(target.Cluster, cancellationToken);
                 if (round > 0)
                     measurement.Latency.Record((long)elapsed.TotalNanoseconds);
-                measurement.ResidentBytes = cluster.Members.Max(member => member.ResidentBytes());
+                measurement.ResidentBytes = target.ResidentBytes().Max();
             }
         }
         results.AddRange(measurements.Values);
@@ -54,11 +52,12 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
         var targets = new List<Target>();
         try
         {
-            foreach (var product in options.Targets)
+            foreach (var contender in options.Contenders)
             {
-                Log($"{product}, {size} member(s): starting, filling and warming up");
-                var target = await Target.StartAsync(product, size, options, cancellationToken);
+                Log($"{contender}, {size} member(s): starting, filling and warming up");
+                var target = new Target(contender, size, options);
                 targets.Add(target);
+                await target.StartAsync(cancellationToken);
                 await target.StoreAsync([.. GetWorkload.StoredKeys, .. RangeWorkload.StoredKeys], cancellationToken);
                 WarmUp(target);
             }
@@ -94,14 +93,16 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
         CancellationToken cancellationToken
     )
     {
-        var measurements = targets.ToDictionary(t => t, t => new Measurement(t.Product, size, workload, outstanding));
+        var measurements = targets.ToDictionary(t => t, t => new Measurement(t.Contender, size, workload, outstanding));
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var target in targets)
+            // The order alternates too, so that no server always inherits the background work of the other.
+            foreach (var target in round % 2 == 0 ? targets : Enumerable.Reverse(targets))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var (load, cpu) = run(target);
+                var (load, cpu, generatorCpu) = run(target);
                 measurements[target].Add(load, cpu);
+                measurements[target].GeneratorCpu += generatorCpu;
                 measurements[target].ResidentBytes = target.ResidentBytes().Max();
             }
         }
@@ -125,15 +126,7 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
 
     Round RunRequests(Target target, string workload, int outstanding, TimeSpan measured)
     {
-        // The requests in flight are split evenly into connections and streams. For example, 64 requests use 8
-        // connections with 8 streams each, and 256 requests use 16 connections with 16 streams each.
-        var connections = Math.Max(1, (int)Math.Sqrt(outstanding));
-        using var loop = new LoadLoop(
-            target.Servers,
-            target.Workload(workload),
-            connections,
-            outstanding / connections
-        );
+        using var loop = target.Connect(target.Workload(workload), outstanding);
         return Timed(target, (start, end) => loop.Run(options.RampUpDuration, measured, start, end));
     }
 
@@ -141,6 +134,7 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
     {
         using var fanOut = new WatchFanOut(
             new IPEndPoint(IPAddress.Loopback, target.Leader.ClientPort),
+            target.Cluster.Certificates,
             Watchers,
             WatchConnections,
             writers
@@ -152,17 +146,19 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
 
     static Round Timed(Target target, Func<Action, Action, LoadResult> run)
     {
-        var before = TimeSpan.Zero;
-        var after = TimeSpan.Zero;
+        (TimeSpan Members, TimeSpan Generator) before = default,
+            after = default;
         try
         {
-            var result = run(() => before = target.Cpu(), () => after = target.Cpu());
-            return new Round(result, after - before);
+            var result = run(() => before = Cpu(), () => after = Cpu());
+            return new Round(result, after.Members - before.Members, after.Generator - before.Generator);
         }
         catch (IOException e)
         {
-            throw new IOException($"{target.Product}: {e.Message}\n{target.Logs()}", e);
+            throw new IOException($"{target.Contender}: {e.Message}\n{target.Logs()}", e);
         }
+
+        (TimeSpan, TimeSpan) Cpu() => (target.Cpu(), Environment.CpuUsage.TotalTime);
     }
 
     /// <summary>
@@ -172,22 +168,16 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
     /// </summary>
     async Task MeasureMemoryAsync(CancellationToken cancellationToken)
     {
-        foreach (var product in options.Targets)
+        foreach (var contender in options.Contenders)
         {
-            await using var target = await Target.StartAsync(product, size, options, cancellationToken);
+            await using var target = new Target(contender, size, options);
+            await target.StartAsync(cancellationToken);
             var started = Stopwatch.GetTimestamp();
-            using (
-                var loop = new LoadLoop(
-                    target.Servers,
-                    new FillWorkload("memory"),
-                    connectionCount: 16,
-                    streamsPerConnection: 16
-                )
-            )
+            using (var loop = target.Connect(new FillWorkload("memory"), 256))
                 loop.Fill(MemoryKeys);
             var loading = Stopwatch.GetElapsedTime(started);
             await Task.Delay(TimeSpan.FromSeconds(3), cancellationToken);
-            var measurement = new Measurement(product, size, "memory", MemoryKeys)
+            var measurement = new Measurement(contender, size, "memory", MemoryKeys)
             {
                 ResidentBytes = target.ResidentBytes().Max(),
             };
@@ -198,5 +188,5 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
 
     public static void Log(string line) => Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} {line}");
 
-    readonly record struct Round(LoadResult Load, TimeSpan Cpu);
+    readonly record struct Round(LoadResult Load, TimeSpan Cpu, TimeSpan GeneratorCpu);
 }

@@ -89,7 +89,10 @@ public sealed class LoopbackCluster : IAsyncDisposable
         params string[] flags
     ) => Create(product, size, null, certificates, flags);
 
-    static LoopbackCluster Create(
+    /// <summary>Configures the members without starting them.</summary>
+    /// <param name="directory">The parent of the cluster's directory, or <c>null</c> for the default.</param>
+    /// <param name="certificates">The TLS certificates, which the caller owns, or <c>null</c> for plaintext.</param>
+    public static LoopbackCluster Create(
         Product product,
         int size,
         string? directory,

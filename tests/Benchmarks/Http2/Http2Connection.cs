@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using LocalCluster;
 
 namespace Benchmarks;
 
@@ -18,7 +19,7 @@ interface IStreamHandler
 }
 
 /// <summary>
-/// A minimal cleartext HTTP/2 client connection for gRPC calls. It is handwritten so that the load generator spends
+/// A minimal HTTP/2 client connection for gRPC calls. It is handwritten so that the load generator spends
 /// only microseconds on each request. A full client would use more CPU than the servers under test. Response headers
 /// are not decoded, because the body shows whether a call succeeded (see <see cref="LoadLoop"/>). This class is not
 /// thread-safe.
@@ -33,6 +34,7 @@ sealed class Http2Connection : IDisposable
     static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
     readonly Socket socket;
+    readonly TlsSession? tls;
     readonly RequestHeaders headers;
     readonly IStreamHandler handler;
     readonly Dictionary<int, int> tags = [];
@@ -46,14 +48,22 @@ sealed class Http2Connection : IDisposable
 
     /// <summary>Connects to the server.</summary>
     /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
-    public Http2Connection(IPEndPoint server, string path, IStreamHandler handler, IPAddress? from = null)
+    /// <param name="certificates">The cluster's certificates, or <c>null</c> for plaintext.</param>
+    public Http2Connection(
+        IPEndPoint server,
+        string path,
+        IStreamHandler handler,
+        IPAddress? from = null,
+        ClusterCertificates? certificates = null
+    )
     {
         this.handler = handler;
-        headers = new RequestHeaders(path, server.ToString());
+        headers = new RequestHeaders(path, server.ToString(), tls: certificates is not null);
         socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         if (from is not null)
             socket.Bind(new IPEndPoint(from, 0));
         socket.Connect(server);
+        tls = certificates is null ? null : new TlsSession(socket, certificates, incoming.Length);
         socket.Blocking = false;
         Write(Preface);
         Span<byte> settings = stackalloc byte[6];
@@ -99,7 +109,7 @@ sealed class Http2Connection : IDisposable
         var sent = 0;
         while (sent < outgoingCount)
         {
-            var count = socket.Send(outgoing.AsSpan(sent, outgoingCount - sent), SocketFlags.None, out var error);
+            var count = Send(outgoing.AsSpan(sent, outgoingCount - sent), out var error);
             if (error == SocketError.WouldBlock)
                 break;
             if (error != SocketError.Success)
@@ -115,7 +125,7 @@ sealed class Http2Connection : IDisposable
     {
         while (true)
         {
-            var count = socket.Receive(incoming.AsSpan(incomingCount), SocketFlags.None, out var error);
+            var count = Receive(incoming.AsSpan(incomingCount), out var error);
             if (error == SocketError.WouldBlock)
                 return;
             if (error != SocketError.Success || count == 0)
@@ -123,12 +133,22 @@ sealed class Http2Connection : IDisposable
             incomingCount += count;
             var full = incomingCount == incoming.Length;
             ReadFrames();
-            if (!full)
+            if (!(tls?.HasBufferedBytes ?? full))
                 return;
         }
     }
 
-    public void Dispose() => socket.Dispose();
+    public void Dispose()
+    {
+        tls?.Dispose();
+        socket.Dispose();
+    }
+
+    int Send(ReadOnlySpan<byte> bytes, out SocketError error) =>
+        tls is null ? socket.Send(bytes, SocketFlags.None, out error) : tls.Send(bytes, out error);
+
+    int Receive(Span<byte> to, out SocketError error) =>
+        tls is null ? socket.Receive(to, SocketFlags.None, out error) : tls.Receive(to, out error);
 
     void ReadFrames()
     {

@@ -12,6 +12,7 @@ sealed class RequestHeaders
     // Static table entries (RFC 7541, appendix A).
     const byte MethodPost = 0x80 | 3;
     const byte SchemeHttp = 0x80 | 6;
+    const byte SchemeHttps = 0x80 | 7;
     const byte Authority = 1;
     const byte Path = 4;
     const byte ContentType = 31;
@@ -19,9 +20,10 @@ sealed class RequestHeaders
     const byte IncrementalIndexing = 0x40;
     const byte FirstDynamicEntry = 62;
 
-    public RequestHeaders(string path, string authority)
+    public RequestHeaders(string path, string authority, bool tls)
     {
-        List<byte> first = [MethodPost, SchemeHttp];
+        var scheme = tls ? SchemeHttps : SchemeHttp;
+        List<byte> first = [MethodPost, scheme];
         Literal(first, Path, path);
         Literal(first, Authority, authority);
         Literal(first, ContentType, "application/grpc");
@@ -34,7 +36,7 @@ sealed class RequestHeaders
         SubsequentBlock =
         [
             MethodPost,
-            SchemeHttp,
+            scheme,
             .. Enumerable.Range(0, 5).Select(n => (byte)(0x80 | (FirstDynamicEntry + 4 - n))),
         ];
     }

@@ -17,7 +17,8 @@ static class FirstPut
     /// <exception cref="TimeoutException">No put succeeded within a minute.</exception>
     public static async Task<TimeSpan> AfterStartAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
-        using var client = new HttpClient { BaseAddress = new Uri(cluster[0].ClientUrl) };
+        using var handler = new SocketsHttpHandler { SslOptions = cluster.Certificates?.ForClients() ?? new() };
+        using var client = new HttpClient(handler) { BaseAddress = new Uri(cluster[0].ClientUrl) };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var responded = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var started = Stopwatch.GetTimestamp();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using LocalCluster;
 
 namespace Benchmarks;
 
@@ -44,12 +45,14 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     /// <summary>Opens the connections.</summary>
     /// <param name="servers">The servers across which the connections are distributed.</param>
     /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
+    /// <param name="certificates">The cluster's certificates, or <c>null</c> for plaintext.</param>
     public LoadLoop(
         IReadOnlyList<IPEndPoint> servers,
         IWorkload workload,
         int connectionCount,
         int streamsPerConnection,
-        IPAddress? from = null
+        IPAddress? from = null,
+        ClusterCertificates? certificates = null
     )
     {
         this.workload = workload;
@@ -57,7 +60,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
         [
             .. Enumerable
                 .Range(0, connectionCount)
-                .Select(n => new Http2Connection(servers[n % servers.Count], workload.Path, this, from)),
+                .Select(n => new Http2Connection(servers[n % servers.Count], workload.Path, this, from, certificates)),
         ];
         poller = new Poller(connections);
         slots = new Slot[connectionCount * streamsPerConnection];

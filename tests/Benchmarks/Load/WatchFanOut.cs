@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using LocalCluster;
 
 namespace Benchmarks;
 
@@ -35,14 +36,20 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
     bool issuing;
     bool measuring;
 
-    public WatchFanOut(IPEndPoint server, int watchers, int connectionCount, int writerCount)
+    public WatchFanOut(
+        IPEndPoint server,
+        ClusterCertificates? certificates,
+        int watchers,
+        int connectionCount,
+        int writerCount
+    )
     {
         this.watchers = watchers;
         var watching = Enumerable
             .Range(0, connectionCount)
-            .Select(_ => new Http2Connection(server, "/etcdserverpb.Watch/Watch", this))
+            .Select(_ => new Http2Connection(server, "/etcdserverpb.Watch/Watch", this, certificates: certificates))
             .ToArray();
-        writerConnection = new Http2Connection(server, "/etcdserverpb.KV/Put", this);
+        writerConnection = new Http2Connection(server, "/etcdserverpb.KV/Put", this, certificates: certificates);
         connections = [.. watching, writerConnection];
         poller = new Poller(connections);
         assemblers = [.. watching.Select(_ => new MessageAssembler())];

@@ -1,5 +1,4 @@
 using System.Text;
-using LocalCluster;
 
 namespace Benchmarks;
 
@@ -44,8 +43,8 @@ static class Goals
         foreach (var outstanding in counts)
         {
             if (
-                Find(results, Product.Store, workload, outstanding) is not { } store
-                || Find(results, Product.Etcd, workload, outstanding) is not { } etcd
+                Find(results, Contender.Store, workload, outstanding) is not { } store
+                || Find(results, Contender.Etcd, workload, outstanding) is not { } etcd
             )
                 continue;
             var ratio = metric.Of(store) / metric.Of(etcd);
@@ -55,10 +54,15 @@ static class Goals
         return text.ToString();
     }
 
-    static Measurement? Find(IReadOnlyList<Measurement> results, Product product, string workload, int outstanding) =>
+    static Measurement? Find(
+        IReadOnlyList<Measurement> results,
+        Contender contender,
+        string workload,
+        int outstanding
+    ) =>
         results.FirstOrDefault(r =>
             r.Members == GoalClusterSize
-            && r.Product == product
+            && r.Contender == contender
             && r.Workload == workload
             && r.Outstanding == outstanding
         );

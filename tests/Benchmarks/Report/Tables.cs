@@ -1,11 +1,10 @@
 using System.Text;
-using LocalCluster;
 
 namespace Benchmarks;
 
 /// <summary>
 /// Renders the results as Markdown. The output lists the absolute values for each target, followed by the store's
-/// results relative to etcd's.
+/// results relative to those of etcd or the baseline.
 /// </summary>
 static class Tables
 {
@@ -24,11 +23,11 @@ static class Tables
                 text.AppendLine(
                     r.Workload switch
                     {
-                        "memory" => $"| 300,000 keys | | {Name(r)} | | | | | {Mebibytes(r):F0} | |",
+                        "memory" => $"| 300,000 keys | | {r.Contender} | | | | | {Mebibytes(r):F0} | |",
                         "start" =>
-                            $"| time to first put | | {Name(r)} | | {P50(r):F0} | {P99(r):F0} | | {Mebibytes(r):F0} |"
-                                + $" |",
-                        _ => $"| {r.Workload} | {InFlight(r)} | {Name(r)} | {r.PerSecond:N0} | {P50(r):F2} |"
+                            $"| time to first put | | {r.Contender} | | {P50(r):F0} | {P99(r):F0} | | {Mebibytes(r):F0}"
+                                + $" | |",
+                        _ => $"| {r.Workload} | {InFlight(r)} | {r.Contender} | {r.PerSecond:N0} | {P50(r):F2} |"
                             + $" {P99(r):F2} | {r.CpuSeconds:F2} | {Mebibytes(r):F0} | {r.Failed} |",
                     }
                 );
@@ -41,30 +40,35 @@ static class Tables
     public static string Line(Measurement r) =>
         r.Workload switch
         {
-            "memory" => $"{Name(r)} x{r.Members} 300,000 keys: {Mebibytes(r):F0} MiB",
-            "start" => $"{Name(r)} x{r.Members} time to first put: p50 {P50(r):F0} ms, p99 {P99(r):F0} ms",
-            _ => $"{Name(r)} x{r.Members} {r.Workload} {InFlight(r)}: {r.PerSecond:N0}/s, p50 {P50(r):F2} ms, p99"
-                + $" {P99(r):F2} ms, CPU {r.CpuSeconds:F2} s, failed {r.Failed}",
+            "memory" => $"{r.Contender} x{r.Members} 300,000 keys: {Mebibytes(r):F0} MiB",
+            "start" => $"{r.Contender} x{r.Members} time to first put: p50 {P50(r):F0} ms, p99 {P99(r):F0} ms",
+            _ => $"{r.Contender} x{r.Members} {r.Workload} {InFlight(r)}: {r.PerSecond:N0}/s, p50 {P50(r):F2} ms, p99"
+                + $" {P99(r):F2} ms, CPU {r.Cpu.TotalMicroseconds / r.Succeeded:F1} us each, load generator"
+                + $" {r.GeneratorCpu.TotalMicroseconds / r.Succeeded:F1} us ({r.GeneratorCpu / r.Elapsed:P0} of a"
+                + $" core), failed {r.Failed}",
         };
 
     static void RenderRatios(StringBuilder text, Measurement[] results)
     {
         var pairs = results
-            .Where(r => r.Product == Product.Store)
+            .Where(r => r.Contender == Contender.Store)
             .Select(store =>
                 (
                     Store: store,
-                    Etcd: results.FirstOrDefault(e =>
-                        e.Product == Product.Etcd && e.Workload == store.Workload && e.Outstanding == store.Outstanding
+                    Other: results.FirstOrDefault(e =>
+                        e.Contender != Contender.Store
+                        && e.Workload == store.Workload
+                        && e.Outstanding == store.Outstanding
                     )
                 )
             )
-            .Where(pair => pair.Etcd is not null)
+            .Where(pair => pair.Other is not null)
             .ToArray();
         if (pairs.Length == 0)
             return;
         text.AppendLine(
-            "\nRatio of the store to etcd (higher is better for throughput; lower is better for all other columns)\n"
+            $"\nRatio of the store to {pairs[0].Other!.Contender} (higher is better for throughput; lower is better for"
+                + " all other columns)\n"
         );
         text.AppendLine("| workload | in flight | throughput | p50 | p99 | CPU | resident memory |");
         text.AppendLine("|---|---|---|---|---|---|---|");
@@ -83,8 +87,6 @@ static class Tables
             );
         }
     }
-
-    static string Name(Measurement r) => r.Product == Product.Etcd ? "etcd" : "store";
 
     static string InFlight(Measurement r) =>
         r.Workload == "watch" ? $"{r.Outstanding} writer{(r.Outstanding == 1 ? "" : "s")}" : $"{r.Outstanding}";

@@ -59,7 +59,7 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
                 await side.RunAsync(workload, options.WarmUpDuration / 4, cancellationToken);
             var totals = sides.ToDictionary(
                 side => side,
-                _ => new Measurement(Product.Store, TenantBenchmark.Size, workload, Outstanding)
+                _ => new Measurement(Contender.Store, TenantBenchmark.Size, workload, Outstanding)
             );
             // The order alternates as well, because the data grows from round to round.
             for (var round = 0; round < 2 * options.Rounds; round++, Array.Reverse(sides))

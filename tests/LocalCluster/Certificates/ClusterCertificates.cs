@@ -33,8 +33,12 @@ public sealed class ClusterCertificates : IDisposable
             $"--peer-trusted-ca-file={peers.CAFile}",
         ];
 
+    /// <summary>The paths of the PEM files that a client needs.</summary>
+    public (string CA, string Certificate, string Key) ClientFiles =>
+        (clients.CAFile, files["client.crt"], files["client.key"]);
+
     public string[] EtcdctlFlags =>
-        [$"--cacert={clients.CAFile}", $"--cert={files["client.crt"]}", $"--key={files["client.key"]}"];
+        [$"--cacert={ClientFiles.CA}", $"--cert={ClientFiles.Certificate}", $"--key={ClientFiles.Key}"];
 
     /// <summary>Creates new CAs and adds them to the trust bundles. The current CAs remain trusted.</summary>
     public void AddNewCAs()
