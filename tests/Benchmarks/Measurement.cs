@@ -16,6 +16,12 @@ sealed record Measurement(Contender Contender, int Members, string Workload, int
     /// <summary>The highest resident memory usage of any member.</summary>
     public long ResidentBytes { get; set; }
 
+    /// <summary>For the burst workload, how much the resident memory exceeds that before the burst.</summary>
+    public long ResidentGrowthBytes { get; init; }
+
+    /// <summary>The average CPU usage of a member, in percent of one core.</summary>
+    public double MemberCpuPercent => 100 * Cpu / Elapsed / Members;
+
     public double PerSecond => Succeeded / Elapsed.TotalSeconds;
 
     /// <summary>

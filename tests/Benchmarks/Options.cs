@@ -12,7 +12,8 @@ sealed record Options
 
         Options:
           --quick               Run one short round of each workload (about 2 minutes).
-          --only A,B            Workloads to run: start, put, cas, get, range, watch, memory (default: all).
+          --only A,B            Workloads to run: start, put, cas, get, range, watch, memory, idle, burst
+                                (default: all). The workload idle requires ../shared/kube.
           --members N,M         Cluster sizes (default: 3).
           --outstanding N,M     Numbers of requests in flight (default: 1,64,256).
           --targets A,B         Products to measure (default: etcd,store).
@@ -22,6 +23,7 @@ sealed record Options
           --seconds S           Duration of one round, in seconds (default: 2).
           --rounds N            Number of rounds per product (default: 2).
           --warm S              Warm-up time per cluster, in seconds (default: 10).
+          --idle S              Length of each of the two idle periods of idle and burst, in seconds (default: 45).
           --load leader|all     Members that receive the load (default: leader).
           --data-dir PATH       Parent of the members' data directories (default: out/bench in the repository).
 
@@ -30,8 +32,11 @@ sealed record Options
                                 of a follower under load.
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
-                                (about 5 minutes).
-          --revisions N         Like --pauses, but with N revisions instead of 1000000.
+                                (about 5 minutes). Includes --large-commands.
+          --large-commands      Measure how long writes stall while one request deletes or restores 200000 keys, or
+                                revokes their lease (about 1 minute).
+          --large-command-keys N  Like --large-commands, but with N keys.
+          --revisions N         Like --pauses, but with N revisions and without --large-commands.
           --kubernetes          Measure latencies under the load of a large Kubernetes cluster (1 minute per product).
           --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
@@ -44,7 +49,18 @@ sealed record Options
           ETCD_BIN              Path of the etcd 3.5 binary (default: the path that .ci/etcd prints).
         """;
 
-    static readonly string[] KnownWorkloads = ["start", "put", "cas", "get", "range", "watch", "memory"];
+    static readonly string[] KnownWorkloads =
+    [
+        "start",
+        "put",
+        "cas",
+        "get",
+        "range",
+        "watch",
+        "memory",
+        "idle",
+        "burst",
+    ];
 
     public IReadOnlyList<string> Workloads { get; init; } = KnownWorkloads;
     public IReadOnlyList<int> Members { get; init; } = [3];
@@ -53,6 +69,7 @@ sealed record Options
     public TimeSpan MeasurementDuration { get; init; } = TimeSpan.FromSeconds(2);
     public TimeSpan RampUpDuration { get; init; } = TimeSpan.FromSeconds(0.4);
     public TimeSpan WarmUpDuration { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan IdleDuration { get; init; } = TimeSpan.FromSeconds(45);
     public int Rounds { get; init; } = 2;
     public bool LoadAll { get; init; }
     public bool Plaintext { get; init; }
@@ -69,13 +86,17 @@ sealed record Options
     /// </summary>
     public bool Scale { get; init; }
 
-    public bool MeasuresWorkloads => Scale || (Keys.Count == 0 && Revisions == 0 && !Kubernetes && Tenants == 0);
+    public bool MeasuresWorkloads =>
+        Scale || (Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0);
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
 
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
+
+    /// <summary>The number of keys that one large command changes, or zero to skip that benchmark.</summary>
+    public int LargeCommandKeys { get; init; }
     public bool Kubernetes { get; init; }
 
     /// <summary>The number of active tenants for the tenant benchmark, or zero to skip it.</summary>
@@ -118,6 +139,7 @@ sealed record Options
                 MeasurementDuration = TimeSpan.FromSeconds(1),
                 RampUpDuration = TimeSpan.FromSeconds(0.3),
                 WarmUpDuration = TimeSpan.FromSeconds(4),
+                IdleDuration = TimeSpan.FromSeconds(10),
                 Rounds = 1,
             },
             "--plaintext" => this with { Plaintext = true },
@@ -126,7 +148,8 @@ sealed record Options
                 Scale = true,
                 Keys = [1_000_000, 10_000_000],
             },
-            "--pauses" => this with { Revisions = 1_000_000 },
+            "--pauses" => With("--large-commands")! with { Revisions = 1_000_000 },
+            "--large-commands" => this with { LargeCommandKeys = 200_000 },
             "--kubernetes" => this with { Kubernetes = true },
             "--tenants" => this with { Tenants = 100 },
             _ => null,
@@ -145,6 +168,8 @@ sealed record Options
             "--seconds" => this with { MeasurementDuration = Seconds(value) },
             "--rounds" => this with { Rounds = int.Parse(value, CultureInfo.InvariantCulture) },
             "--warm" => this with { WarmUpDuration = Seconds(value) },
+            "--idle" => this with { IdleDuration = Seconds(value) },
+            "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },
             "--keys" => this with { Keys = Numbers(value) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
             "--tenant-count" => Numbers(value) is [> Disturbances.Count and var tenants]

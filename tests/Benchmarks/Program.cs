@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Benchmarks;
 using LocalCluster;
 
@@ -26,6 +27,13 @@ Console.CancelKeyPress += (_, press) =>
     stop.Cancel();
 };
 
+// The Kubernetes programs are daemons, which only a regular shutdown stops.
+using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+{
+    signal.Cancel = true;
+    stop.Cancel();
+});
+
 var results = new List<Measurement>();
 try
 {
@@ -34,12 +42,14 @@ try
         foreach (var size in options.Members)
             await new WorkloadBenchmark(options, size, results).RunAsync(stop.Token);
         Console.WriteLine(Tables.Render(results));
-        if (options.Baseline is null)
-            Console.WriteLine(Goals.Render(results));
+        if (options.Contenders.Contains(Contender.Etcd))
+            Console.WriteLine(Goals.Render(results, options.Plaintext));
         results.Clear();
     }
     if (options.Revisions > 0)
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
+    if (options.LargeCommandKeys > 0)
+        Console.WriteLine(await new LargeCommandBenchmark(options).RunAsync(stop.Token));
     if (options.Kubernetes)
         Console.WriteLine(await new KubernetesBenchmark(options).RunAsync(stop.Token));
     if (options.Tenants > 0)
@@ -47,7 +57,7 @@ try
     if (options.Keys.Count > 0)
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
 }
-catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException)
+catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or Grpc.Core.RpcException)
 {
     // Print the partial results if a program is missing, a server exited or stalled, or the user pressed Ctrl-C.
     Console.WriteLine(Tables.Render(results));

@@ -16,7 +16,8 @@ sealed class Target : IAsyncDisposable
     readonly bool loadAll;
 
     /// <summary>Configures the cluster without starting it.</summary>
-    public Target(Contender contender, int size, Options options)
+    /// <param name="flags">Additional flags for each member.</param>
+    public Target(Contender contender, int size, Options options, params string[] flags)
     {
         (Contender, loadAll) = (contender, options.LoadAll);
         Cluster = LoopbackCluster.Create(
@@ -24,7 +25,7 @@ sealed class Target : IAsyncDisposable
             size,
             Directory.CreateDirectory(options.DirectoryPath).FullName,
             options.Plaintext ? null : new ClusterCertificates(),
-            ["--quota-backend-bytes", Quota]
+            ["--quota-backend-bytes", Quota, .. flags]
         );
         foreach (var member in Cluster.Members)
             member.Program = contender.Program ?? member.Program;

@@ -18,10 +18,12 @@ sealed class WorkloadBenchmark(Options options, int size, List<Measurement> resu
     {
         if (options.Workloads.Contains("start"))
             await MeasureStartAsync(cancellationToken);
-        if (options.Workloads.Any(w => w is not ("start" or "memory")))
+        if (options.Workloads.Any(w => w is "put" or "cas" or "get" or "range" or "watch"))
             await MeasureLoadAsync(cancellationToken);
         if (options.Workloads.Contains("memory"))
             await MeasureMemoryAsync(cancellationToken);
+        await using var rest = new RestBenchmark(options, size);
+        results.AddRange(await rest.RunAsync(cancellationToken));
     }
 
     /// <summary>

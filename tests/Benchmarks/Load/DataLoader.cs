@@ -11,13 +11,15 @@ static class DataLoader
 
     /// <summary>Writes one key for each number in the range.</summary>
     /// <param name="keyOf">Returns the key for a number. Keys must be unique within a transaction.</param>
+    /// <param name="lease">The lease to attach to the keys, or 0.</param>
     public static async Task WriteAsync(
         MemberProcess member,
         (int From, int To) numbers,
         int keysPerTransaction,
         Func<int, byte[]> keyOf,
         int valueBytes,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        long lease = 0
     )
     {
         var kv = new KV.KVClient(member.Channel);
@@ -40,6 +42,7 @@ static class DataLoader
                             {
                                 Key = ByteString.CopyFrom(keyOf(n)),
                                 Value = ByteString.CopyFrom(Keys.Value(random, valueBytes)),
+                                Lease = lease,
                             },
                         }
                     );

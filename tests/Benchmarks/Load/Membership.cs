@@ -25,7 +25,11 @@ static class Membership
     )
     {
         var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
-        var request = new MemberAddRequest { IsLearner = true, PeerURLs = { $"http://127.0.0.1:{peerPort}" } };
+        var request = new MemberAddRequest
+        {
+            IsLearner = true,
+            PeerURLs = { $"{new Uri(leader.PeerUrl).Scheme}://127.0.0.1:{peerPort}" },
+        };
         var added = await RetryAsync(leader, members => members.MemberAddAsync(request), stop);
         var learner = cluster.Join("empty", clientPort, peerPort);
         var all = added.Members.Select(member =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
@@ -14,9 +13,6 @@ sealed class PauseBenchmark(Options options)
     const int VersionsPerKey = 4;
     const int KeysPerTransaction = 10;
 
-    /// <summary>The size limit of etcd's database, which etcd maps into memory.</summary>
-    const string Quota = "4294967296";
-
     /// <summary>
     /// The number of log entries that etcd keeps in memory. A member that is further behind receives a snapshot.
     /// </summary>
@@ -31,14 +27,11 @@ sealed class PauseBenchmark(Options options)
     static readonly TimeSpan GoalWithoutLeader = TimeSpan.FromSeconds(1);
     static readonly TimeSpan BaselineDuration = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// The time to keep measuring after an operation, to include delayed effects such as an election.
-    /// </summary>
-    static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+    public static ComparisonTable NewTable() => new("scenario", "longest write pause, ms", "slowest put, ms");
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
-        var table = new ComparisonTable("scenario", "longest write pause, ms", "slowest put, ms");
+        var table = NewTable();
         foreach (var product in options.Targets)
             await MeasureAsync(product, table, cancellationToken);
         return table.Render();
@@ -46,14 +39,9 @@ sealed class PauseBenchmark(Options options)
 
     async Task MeasureAsync(Product product, ComparisonTable table, CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(options.DirectoryPath);
-        await using var cluster = await LoopbackCluster.StartAsync(
-            product,
-            Size,
-            cancellationToken,
-            options.DirectoryPath,
-            ["--quota-backend-bytes", Quota, "--snapshot-count", LogEntries]
-        );
+        await using var target = new Target(Contender.Of(product), Size, options, "--snapshot-count", LogEntries);
+        await target.StartAsync(cancellationToken);
+        var cluster = target.Cluster;
         var keys = options.Revisions / VersionsPerKey;
         await DataLoader.WriteAsync(
             await cluster.LeaderAsync(cancellationToken),
@@ -71,9 +59,9 @@ sealed class PauseBenchmark(Options options)
             CompactAsync(leader, cancellationToken)
         );
         await DuringAsync("defragmentation of each member in turn", _ => DefragmentAsync(cluster, cancellationToken));
-        await DuringAsync("leader snapshot saved to another disk", leader => SaveAsync(leader, InMemory));
+        await DuringAsync("leader snapshot saved to another disk", leader => SaveAsync(cluster, leader, InMemory));
         await DuringAsync("leader snapshot saved to the members' disk", leader =>
-            SaveAsync(leader, leader.DirectoryPath)
+            SaveAsync(cluster, leader, leader.DirectoryPath)
         );
         var lost = cluster[0];
         await DuringAsync("follower killed", leader =>
@@ -99,24 +87,17 @@ sealed class PauseBenchmark(Options options)
         async Task DuringAsync(string scenario, Func<MemberProcess, Task> act)
         {
             var leader = await cluster.LeaderAsync(cancellationToken);
-            writers.GetAndReset();
-            var started = Stopwatch.GetTimestamp();
-            await act(leader);
-            var elapsed = Stopwatch.GetElapsedTime(started);
-            await Task.Delay(SettleTime, cancellationToken);
-            await writers.WaitForAllClientsAsync(cancellationToken);
-            var pause = writers.GetAndReset();
+            var pause = await writers.MeasureAsync(
+                $"{target.Contender}, {scenario}",
+                () => act(leader),
+                cancellationToken
+            );
             table.Add(
                 product,
                 scenario,
                 scenario == LeaderKilled ? GoalWithoutLeader : Goal,
                 pause.WithoutResponse,
                 pause.SlowestPut
-            );
-            WorkloadBenchmark.Log(
-                $"{product}, {scenario} ({elapsed.TotalSeconds:F1} s): longest write pause"
-                    + $" {pause.WithoutResponse.TotalMilliseconds:F0} ms, slowest put"
-                    + $" {pause.SlowestPut.TotalMilliseconds:F0} ms"
             );
         }
     }
@@ -143,12 +124,12 @@ sealed class PauseBenchmark(Options options)
     /// Saves a snapshot with etcdctl, as an administrator would. Saving it in this process would cause garbage
     /// collections that delay the writers.
     /// </summary>
-    static async Task SaveAsync(MemberProcess leader, string directory)
+    static async Task SaveAsync(LoopbackCluster cluster, MemberProcess leader, string directory)
     {
         var file = Path.Combine(directory, $"snapshot-{Environment.ProcessId}.db");
         var saved = await Shell.RunAsync(
             Binaries.Etcdctl,
-            ["--endpoints", leader.ClientUrl, "snapshot", "save", file],
+            [.. cluster.Certificates?.EtcdctlFlags ?? [], "--endpoints", leader.ClientUrl, "snapshot", "save", file],
             null,
             TimeSpan.FromMinutes(5)
         );

@@ -22,6 +22,11 @@ sealed class Writers : IAsyncDisposable
     const int KeyCount = 10_000;
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>
+    /// The time to keep measuring after an operation, to include delayed effects such as an election.
+    /// </summary>
+    static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+
     readonly MemberProcess[] members;
     readonly byte[][] keys = Keys.CreateMany("written", KeyCount);
     readonly Lock gate = new();
@@ -37,6 +42,24 @@ sealed class Writers : IAsyncDisposable
     {
         this.members = [.. members];
         writing = Task.WhenAll(Enumerable.Range(0, Count).Select(client => Task.Run(() => WriteAsync(client))));
+    }
+
+    /// <summary>Runs an operation, and logs and returns the worst delays during it and shortly afterward.</summary>
+    public async Task<Pause> MeasureAsync(string scenario, Func<Task> act, CancellationToken cancellationToken)
+    {
+        GetAndReset();
+        var started = Stopwatch.GetTimestamp();
+        await act();
+        var elapsed = Stopwatch.GetElapsedTime(started);
+        await Task.Delay(SettleTime, cancellationToken);
+        await WaitForAllClientsAsync(cancellationToken);
+        var pause = GetAndReset();
+        WorkloadBenchmark.Log(
+            $"{scenario} ({elapsed.TotalSeconds:F1} s): longest write pause"
+                + $" {pause.WithoutResponse.TotalMilliseconds:F0} ms, slowest put"
+                + $" {pause.SlowestPut.TotalMilliseconds:F0} ms"
+        );
+        return pause;
     }
 
     /// <summary>Returns the worst delays since the previous call and resets them.</summary>

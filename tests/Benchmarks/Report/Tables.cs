@@ -11,7 +11,7 @@ static class Tables
     public static string Render(IReadOnlyList<Measurement> results)
     {
         var text = new StringBuilder();
-        foreach (var members in results.GroupBy(r => r.Members))
+        foreach (var members in results.Where(r => !IsAtRest(r)).GroupBy(r => r.Members))
         {
             text.AppendLine($"\n### {members.Key} member{(members.Key == 1 ? "" : "s")}\n");
             text.AppendLine(
@@ -33,6 +33,8 @@ static class Tables
                 );
             RenderRatios(text, [.. members]);
         }
+        if (results.Any(IsAtRest))
+            RenderRest(text, results.Where(IsAtRest));
         return text.ToString();
     }
 
@@ -47,6 +49,25 @@ static class Tables
                 + $" {r.GeneratorCpu.TotalMicroseconds / r.Succeeded:F1} us ({r.GeneratorCpu / r.Elapsed:P0} of a"
                 + $" core), failed {r.Failed}",
         };
+
+    static bool IsAtRest(Measurement r) => r.Workload is "idle" or "burst";
+
+    static void RenderRest(StringBuilder text, IEnumerable<Measurement> results)
+    {
+        text.AppendLine("\n### At rest\n");
+        text.AppendLine(
+            "| workload | members | server | CPU of a member, % of a core | resident MiB | before the burst |"
+        );
+        text.AppendLine("|---|---|---|---|---|---|");
+        foreach (var r in results)
+        {
+            var cells =
+                r.Workload == "idle"
+                    ? $"{r.MemberCpuPercent:F2} | {Mebibytes(r):F1} |"
+                    : $"| {Mebibytes(r):F1} | {(r.ResidentBytes - r.ResidentGrowthBytes) / 1048576.0:F1}";
+            text.AppendLine($"| {r.Workload} | {r.Members} | {r.Contender} | {cells} |");
+        }
+    }
 
     static void RenderRatios(StringBuilder text, Measurement[] results)
     {
