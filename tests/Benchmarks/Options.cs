@@ -30,6 +30,9 @@ sealed record Options
         Long benchmarks, which run instead of the workloads unless --scale is set:
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
+          --endurance MINUTES   With --keys, measure write stalls under a steady load with compaction instead. The
+                                data of one member stays in --data-dir, and later runs reuse it.
+          --rate N              With --endurance, puts per second (default: 2000). Reads add a quarter of that.
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
                                 (about 5 minutes). Includes --large-commands.
@@ -92,6 +95,12 @@ sealed record Options
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
 
+    /// <summary>The duration of the endurance benchmark, or zero to run the large dataset benchmark.</summary>
+    public TimeSpan Endurance { get; init; }
+
+    /// <summary>The number of puts per second in the endurance benchmark.</summary>
+    public double Rate { get; init; } = 2_000;
+
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
 
@@ -125,6 +134,8 @@ sealed record Options
                 throw new FormatException($"{arguments[i]} is not a known option or requires a value.");
             options = options.With(arguments[i], arguments[++i]);
         }
+        if (options.Endurance > TimeSpan.Zero && options.Keys.Count != 1)
+            throw new FormatException("--endurance requires --keys with one number, such as --keys 10000000.");
         return options;
     }
 
@@ -171,6 +182,8 @@ sealed record Options
             "--idle" => this with { IdleDuration = Seconds(value) },
             "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },
             "--keys" => this with { Keys = Numbers(value) },
+            "--endurance" => this with { Endurance = Seconds(value) * 60 },
+            "--rate" => this with { Rate = double.Parse(value, CultureInfo.InvariantCulture) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
             "--tenant-count" => Numbers(value) is [> Disturbances.Count and var tenants]
                 ? this with

@@ -54,7 +54,9 @@ try
         Console.WriteLine(await new KubernetesBenchmark(options).RunAsync(stop.Token));
     if (options.Tenants > 0)
         Console.WriteLine(await new TenantBenchmark(options).RunAsync(stop.Token));
-    if (options.Keys.Count > 0)
+    if (options.Endurance > TimeSpan.Zero)
+        Console.WriteLine(await new EnduranceBenchmark(options, options.Keys[0]).RunAsync(stop.Token));
+    else if (options.Keys.Count > 0)
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
 }
 catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or Grpc.Core.RpcException)

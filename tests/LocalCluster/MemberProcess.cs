@@ -78,7 +78,8 @@ public sealed partial class MemberProcess : IAsyncDisposable
 
     string Scheme => certificates is null ? "http" : "https";
 
-    SocketsHttpHandler NewHandler()
+    /// <summary>Creates an HTTP handler with the client certificate, if any. The caller must dispose it.</summary>
+    public SocketsHttpHandler NewHandler()
     {
         var handler = new SocketsHttpHandler
         {

@@ -31,7 +31,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     readonly Http2Connection[] connections;
     readonly Poller poller;
     readonly Slot[] slots;
-    readonly Queue<int> waitingForWindow = new();
+    readonly Queue<int> postponed = new();
     readonly byte[] request = new byte[64 * 1024];
     Histogram latency = new();
     long failed;
@@ -41,6 +41,9 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     bool issuing;
     int outstanding;
     long budget = long.MaxValue;
+
+    /// <summary>The timestamp at which <see cref="PerSecond"/> allows the next request.</summary>
+    long nextRequest;
 
     /// <summary>Opens the connections.</summary>
     /// <param name="servers">The servers across which the connections are distributed.</param>
@@ -68,6 +71,9 @@ sealed class LoadLoop : IStreamHandler, IDisposable
             slots[i] = new Slot(connections[i % connectionCount]);
     }
 
+    /// <summary>The maximum request rate, or zero for no limit. Requests that a stall delayed are sent later.</summary>
+    public double PerSecond { get; init; }
+
     /// <summary>
     /// Runs the load for the ramp-up period and then for the measurement period. The callbacks run at the start and end
     /// of the measurement period, so that the caller can sample CPU time.
@@ -88,6 +94,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     )
     {
         (latency, failed, measuring, issuing) = (new Histogram(), 0, false, true);
+        nextRequest = Stopwatch.GetTimestamp();
         for (var slot = 0; slot < slots.Length; slot++)
             Issue(slot);
         FlushAll();
@@ -115,7 +122,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
         for (var slot = 0; slot < slots.Length; slot++)
             Issue(slot);
         FlushAll();
-        while (outstanding > 0 || waitingForWindow.Count > 0)
+        while (outstanding > 0 || postponed.Count > 0)
             Poll();
         if (failed > 0)
             throw new IOException($"{failed} of {requests} requests to {workload.Path} failed.");
@@ -183,16 +190,16 @@ sealed class LoadLoop : IStreamHandler, IDisposable
 
     void Poll()
     {
-        poller.Poll(timeoutMilliseconds: 20);
-        for (var waiting = waitingForWindow.Count; waiting > 0; waiting--)
-            Issue(waitingForWindow.Dequeue());
+        poller.Poll(timeoutMilliseconds: PerSecond > 0 ? 1 : 20);
+        for (var waiting = postponed.Count; waiting > 0; waiting--)
+            Issue(postponed.Dequeue());
         FlushAll();
     }
 
     void Drain()
     {
         issuing = false;
-        waitingForWindow.Clear();
+        postponed.Clear();
         var started = Stopwatch.GetTimestamp();
         while (outstanding > 0 && Stopwatch.GetElapsedTime(started) < DrainTime)
             Poll();
@@ -204,16 +211,22 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     {
         if (budget == 0)
             return;
+        if (PerSecond > 0 && Stopwatch.GetTimestamp() < nextRequest)
+        {
+            postponed.Enqueue(tag);
+            return;
+        }
         ref var slot = ref slots[tag];
         var length = Grpc.PrefixSize + workload.Write(tag, request.AsSpan(Grpc.PrefixSize));
         Grpc.WritePrefix(request, length - Grpc.PrefixSize);
         if (!slot.Connection.TryOpen(tag, request.AsSpan(0, length), endStream: true))
         {
-            waitingForWindow.Enqueue(tag);
+            postponed.Enqueue(tag);
             return;
         }
         outstanding++;
         budget--;
+        nextRequest += PerSecond > 0 ? (long)(Stopwatch.Frequency / PerSecond) : 0;
         (slot.HeadCount, slot.BodyBytes, slot.StartedAt) = (0, 0, Stopwatch.GetTimestamp());
     }
 

@@ -31,7 +31,7 @@ static class Membership
             PeerURLs = { $"{new Uri(leader.PeerUrl).Scheme}://127.0.0.1:{peerPort}" },
         };
         var added = await RetryAsync(leader, members => members.MemberAddAsync(request), stop);
-        var learner = cluster.Join("empty", clientPort, peerPort);
+        var learner = cluster.Join($"m{cluster.Members.Count}", clientPort, peerPort);
         var all = added.Members.Select(member =>
             $"{(member.Name is "" ? learner.Name : member.Name)}={member.PeerURLs[0]}"
         );

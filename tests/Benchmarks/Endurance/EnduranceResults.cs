@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace Benchmarks;
+
+/// <summary>Collects the observations of an endurance run and renders them as Markdown.</summary>
+sealed class EnduranceResults(int keys)
+{
+    const int MinListedStalls = 5;
+    const int MaxListedStalls = 100;
+    static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(50);
+
+    public Period Measured { get; set; }
+    public Gaps Writes { get; } = new();
+    public MachineProbe Machine { get; } = new();
+    public List<(string Name, List<MemberSample> Samples)> Members { get; } = [];
+    public LoadResult? Puts { get; set; }
+    public LoadResult? Reads { get; set; }
+    public int Compactions { get; set; }
+
+    public string Render()
+    {
+        var stalls = Writes.During(Measured);
+        var resident = Members.Max(member => member.Samples.Max(sample => sample.ResidentBytes));
+        var text = new StringBuilder(
+            $"""
+
+            Members: {Members.Count}, with {keys:N0} keys, for {Measured.Duration.TotalMinutes:0.#} minutes.
+            Puts: {Describe(Puts!)}. Reads: {Describe(Reads!)}.
+            Compactions: {Compactions}. Highest resident memory: {resident >> 20:N0} MiB.
+
+            | interval without | longest, ms | above {Goal.TotalMilliseconds} ms | result |
+            |---|---|---|---|
+            | an acknowledged write | {Summary(Writes)} | {(AboveGoal(stalls) == 0 ? "pass" : "**miss**")} |
+            | control: a wake-up from a 5 ms sleep | {Summary(Machine.Scheduler)} | |
+            | control: a small fdatasync after a 5 ms sleep | {Summary(Machine.Disk)} | |
+
+            The longest stalls follow, with each member's metrics for the surrounding second or two, in ms.
+
+            | at, s | stall, ms | sleep control | disk control | {string.Join(" | ", Members.Select(m => m.Name))} |
+            |---|---|---|---|{string.Concat(Members.Select(_ => "---|"))}
+
+            """
+        );
+        var listed = stalls.Take(Math.Clamp(AboveGoal(stalls), MinListedStalls, MaxListedStalls));
+        foreach (var stall in listed.OrderBy(stall => stall.Start))
+            text.AppendLine(Row(stall));
+        return text.ToString();
+    }
+
+    string Row(Period stall) =>
+        $"| {Stopwatch.GetElapsedTime(Measured.Start, stall.Start).TotalSeconds:F1} | {Longest([stall])}"
+        + $" | {Longest(Machine.Scheduler.During(stall))} | {Longest(Machine.Disk.During(stall))}"
+        + $" | {string.Join(" | ", Members.Select(member => Evidence(member.Samples, stall)))} |";
+
+    static string Evidence(List<MemberSample> samples, Period stall) =>
+        (samples.Find(sample => sample.Taken.Start > stall.End) ?? samples[^1]).Since(
+            samples.FindLast(sample => sample.Taken.End < stall.Start) ?? samples[0]
+        );
+
+    string Summary(Gaps gaps) => $"{Longest(gaps.During(Measured))} | {AboveGoal(gaps.During(Measured))}";
+
+    static int AboveGoal(Period[] gaps) => gaps.Count(gap => gap.Duration > Goal);
+
+    static string Longest(Period[] gaps) => gaps is [var gap, ..] ? $"{gap.Duration.TotalMilliseconds:N0}" : "< 20";
+
+    static string Describe(LoadResult load) =>
+        $"{load.PerSecond:N0}/s, p99 {load.Latency.At(0.99).TotalMilliseconds:F1} ms, {load.Failed} failed";
+}
