@@ -145,4 +145,12 @@ public enum StoreError
     TenantUserIsRoot,
     TenantServerNameTaken,
     TenantsRequireAuth,
+
+    /// <summary>
+    /// The request touches keys that a sliced command has not changed yet, and had no effect. The member retries it.
+    /// </summary>
+    KeysLocked,
+
+    /// <summary>The command is being applied in slices. The last slice returns its result.</summary>
+    SlicesRemain,
 }

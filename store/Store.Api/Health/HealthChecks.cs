@@ -181,7 +181,9 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
                     Serializable = true,
                 }
             );
-            return result.Error == StoreError.None ? null : StatusMapping.ToStatus(result.Error).Detail;
+            return result.Error is StoreError.None or StoreError.KeysLocked
+                ? null
+                : StatusMapping.ToStatus(result.Error).Detail;
         }
         catch (EngineException exception) when (exception.IsCorruption)
         {

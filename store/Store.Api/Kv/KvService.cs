@@ -55,6 +55,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         if (await WaitUntilReadableAsync(request.Serializable, call) is not StoreError.None and var notReady)
             return notReady;
 
+        if (node.View.IsLocked(request) && await WaitUntilUnlockedAsync(request, call) is null)
+            return StoreError.Timeout;
         var (rows, bytes) = Estimate(request);
         if (bytes > StreamedRange.MemoryBytes)
             return await StreamRangeAsync(request, rows, call);
@@ -75,7 +77,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
                 var encoder = new RangeEncoder(identity, result.Revision, node.Status, result.More, result.Count);
                 return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, call.Keyspace, permit));
             }
-            if (result.Error != StoreError.ResponseTooLarge)
+            if (result.Error is not (StoreError.ResponseTooLarge or StoreError.KeysLocked))
                 return result.Error;
         }
         finally
@@ -83,7 +85,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             if (!hasResponse)
                 permit.Dispose();
         }
-        // The values are larger than estimated, so stream the response instead.
+        // The values are larger than estimated, or the keys have just been locked. A streamed response handles both.
         return await StreamRangeAsync(request, rows, call);
     }
 
@@ -101,7 +103,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         try
         {
             using var scanPermit = await AcquireScanAsync(request, call);
-            view = flow.PinnedViews.Pin(node, call.Http);
+            view = await flow.PinnedViews.PinAsync(node, call.Http, request);
             // A response cannot fail with an error status in the middle of a message, so check for corruption before
             // sending.
             if (node.Condition != StateCondition.Healthy)
@@ -261,6 +263,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         var scanCost = memory.Budget * cost.KeyVisits / CommandCost.MaxKeyVisits;
         return await call.WithMemoryAsync(memory, Math.Max(cost.ResponseCost, scanCost), run);
     }
+
+    ValueTask<StateView?> WaitUntilUnlockedAsync(RangeRequest request, RpcCall call) =>
+        node.UnlockedViewAsync(view => view.IsLocked(request), call.Aborted);
 
     async ValueTask<StoreError> WaitUntilReadableAsync(bool serializable, RpcCall call)
     {

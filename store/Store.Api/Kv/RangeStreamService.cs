@@ -29,7 +29,7 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
             flow.Bytes.Responses,
             4L * options.MaxRequestBytes + StreamedRange.SortBufferBytes(request, node.View.KeyCount)
         );
-        using var view = flow.PinnedViews.Pin(node, call.Http);
+        using var view = await flow.PinnedViews.PinAsync(node, call.Http, request);
         call.Stream!.ThrowIfRevoked();
         var budget = flow.Bytes.Responses.Budget;
         RangeChunks.Begin(view, request, options.MaxRequestBytes, budget, out var chunks).ThrowIfFailed();

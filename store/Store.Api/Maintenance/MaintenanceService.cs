@@ -150,7 +150,9 @@ public sealed class MaintenanceService(
     public async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        var (view, raft) = (node.View, node.Status);
+        if (await CompleteViewAsync(call) is not { } view)
+            return StoreError.Timeout;
+        var raft = node.Status;
         var hash = await ComputeHashAsync(view, default, call);
         MaintenanceMetrics.HashSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
@@ -161,7 +163,9 @@ public sealed class MaintenanceService(
     public async ValueTask<RpcResult> HashKvAsync(HashKVRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        var (view, raft) = (node.View, node.Status);
+        if (await CompleteViewAsync(call) is not { } view)
+            return StoreError.Timeout;
+        var raft = node.Status;
         var hash = await (hashes.Find(new(request.Revision)) ?? ComputeHashAsync(view, new(request.Revision), call));
         MaintenanceMetrics.HashRevisionSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
@@ -176,6 +180,9 @@ public sealed class MaintenanceService(
                 }
             );
     }
+
+    ValueTask<StateView?> CompleteViewAsync(RpcCall call) =>
+        node.UnlockedViewAsync(static view => view.Incomplete is not null, call.Aborted);
 
     /// <summary>
     /// Computes the hash of the keyspace. This scans every row, so it runs on the thread pool instead of the

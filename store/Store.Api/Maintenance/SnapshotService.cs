@@ -44,7 +44,7 @@ public sealed class SnapshotService(INode node, MemberIdentity identity, FlowCon
     {
         var started = Stopwatch.GetTimestamp();
         using var permit = await call.AcquireAsync(flow.Work.Snapshots);
-        using var view = flow.PinnedViews.Pin(node, call.Http);
+        using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
         var buckets = await Task.Run(() => bucketsOf(view), call.Aborted);
         // Computing the file layout reads the whole state, so run it on the thread pool instead of the connection's

@@ -22,7 +22,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         using var permit = await call.AcquireAsync(flow.Work.Snapshots);
-        using var view = flow.PinnedViews.Pin(node, call.Http);
+        using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
         var now = TimedRevision.After(view.RevisionTimes.Last(view.View.Revision), view.View.Revision, node.Clock);
         var after = new Revision(request.AfterRevision);

@@ -57,7 +57,7 @@ public sealed class HistoryContextFactory(
         PinnedView? view = null;
         try
         {
-            view = flow.PinnedViews.Pin(node, call.Http);
+            view = await flow.PinnedViews.PinAsync(node, call.Http);
             // Check for revocation after pinning the view, so that the caller cannot read anything written after its
             // access was revoked.
             call.Stream!.ThrowIfRevoked();

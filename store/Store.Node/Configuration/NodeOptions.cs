@@ -115,6 +115,8 @@ public record NodeOptions
         new()
         {
             QuotaBytes = QuotaBytes,
+            // A slice of this size takes about 5 ms.
+            SliceKeys = 2_000,
             RetainsHistory = HistoryRetention > TimeSpan.Zero,
             MaxResponseBytes = MaxReadResponseBytes,
             MaxResidentBytes = Memory.State,

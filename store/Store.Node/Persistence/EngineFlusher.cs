@@ -70,7 +70,11 @@ sealed class EngineFlusher(
                 SaveIndex();
             if (view.Applied == durable || isFlushScheduled)
                 return;
-            if (view.Applied > durable + MaxUnflushedEntries || time.GetElapsedTime(sinceTimestamp) > MaxFlushInterval)
+            if (
+                (mustSave && view.Incomplete is null)
+                || view.Applied > durable + MaxUnflushedEntries
+                || time.GetElapsedTime(sinceTimestamp) > MaxFlushInterval
+            )
                 ScheduleFlush();
         }
     }
@@ -97,7 +101,7 @@ sealed class EngineFlusher(
         {
             if (newest is null || !index.MustSaveBeforeCompaction(newest))
                 return null;
-            if (time.GetTimestamp() >= cooldownUntil)
+            if (time.GetTimestamp() >= cooldownUntil && newest.Incomplete is null)
                 ScheduleFlush();
             return index.RevisionFor(newest);
         }
@@ -130,7 +134,7 @@ sealed class EngineFlusher(
         // A snapshot installation may still be in progress.
         lock (gate)
         {
-            if (newest is { } view && index.IsWorthSavingAtShutdown(view))
+            if (newest is { Incomplete: null } view && index.IsWorthSavingAtShutdown(view))
                 Save(engine, view, flush: true);
         }
     }
@@ -193,7 +197,9 @@ sealed class EngineFlusher(
             if (engine != target)
                 return;
             (durable, sinceTimestamp) = (view.Applied, time.GetTimestamp());
-            (shouldSave, mustSave) = (mustSave || index.IsWorthSaving(view), false);
+            // The index cannot be saved in the middle of a revision, so a required save waits for a later view.
+            shouldSave = view.Incomplete is null && (mustSave || index.IsWorthSaving(view));
+            mustSave &= !shouldSave;
         }
         flushed(view.Applied);
         var started = time.GetTimestamp();
@@ -203,7 +209,7 @@ sealed class EngineFlusher(
         {
             if (engine != target)
                 return;
-            isFlushScheduled = mustSave;
+            isFlushScheduled = mustSave && newest is { Incomplete: null };
             // Record the index as saved even if saving failed. A member that is out of disk space must not retry
             // immediately, and compaction must be able to proceed.
             if (shouldSave && time.GetTimestamp() is var now)

@@ -78,6 +78,12 @@ public interface INode
     ValueTask<StoreError> ReadIndexAsync(CancellationToken cancellationToken);
 
     /// <summary>
+    /// Returns the latest view as soon as it is not locked for the caller (see <see cref="StateView.Incomplete"/>).
+    /// Returns <c>null</c> if the slices make no progress for the request timeout, for example without a quorum.
+    /// </summary>
+    ValueTask<StateView?> UnlockedViewAsync(Func<StateView, bool> isLocked, CancellationToken cancellationToken);
+
+    /// <summary>
     /// Sends a membership change to the leader, which validates and proposes it. Completes when <see cref="View"/>
     /// reflects the change.
     /// </summary>

@@ -47,12 +47,12 @@ public sealed partial class ReplicaLoop
         if (now.Role != RaftRole.Leader)
             return false;
         var comparison = new StateComparison(published.Applied);
-        var own = await HashAsync(published, published.Revision, cancellationToken);
+        var own = await HashAsync(published, published.CompleteRevision, cancellationToken);
         if (own.Error != StoreError.None)
             return false;
         comparison.Record(now.Id, own.Hash);
         var others = now.Config.Voters.Concat(now.Config.Learners).Where(member => member != now.Id).ToList();
-        var request = new PeerRpcRequest(PeerRpcMethod.HashKv, published.Revision.Value);
+        var request = new PeerRpcRequest(PeerRpcMethod.HashKv, published.CompleteRevision.Value);
         var responses = await Task.WhenAll(
             others.Select(member => CallAsync(member, request, ContentTimeout, cancellationToken))
         );
@@ -64,7 +64,12 @@ public sealed partial class ReplicaLoop
         }
 
         var verdict = comparison.Evaluate(now.Config);
-        ReplicationLog.ContentCompared(logger, published.Revision.Value, comparison.Count, verdict.Diverged.Count);
+        ReplicationLog.ContentCompared(
+            logger,
+            published.CompleteRevision.Value,
+            comparison.Count,
+            verdict.Diverged.Count
+        );
         Post(replica => replica.ReportDiverged(verdict.Undecidable ? [NodeId.None] : verdict.Diverged));
         return true;
     }

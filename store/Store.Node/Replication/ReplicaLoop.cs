@@ -410,7 +410,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     void Publish(StateView published)
     {
-        view = published;
+        (var previous, view) = (view, published);
+        ReleaseLockedReads(previous, published);
         hasCompactionWork = true;
         if (replica.State.LastSkippedIndex > lastSkipped)
         {

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Store.Node.Replication;
+using Store.Protocol.Etcdserverpb;
+using Store.Rpc.Wire;
 using Store.State;
 
 namespace Store.Rpc.FlowControl;
@@ -28,17 +30,33 @@ public sealed class PinnedViewLimit(long maxBytes)
     /// <summary>
     /// Pins the latest view for a request. The caller must dispose of the view before the request completes.
     /// </summary>
-    public PinnedView Pin(INode node, HttpContext http)
+    /// <param name="range">
+    /// The only range that the request reads, or <c>null</c> if it needs a view in which every revision is complete.
+    /// </param>
+    /// <exception cref="Grpc.Core.RpcException">The keys remained locked until the request timed out.</exception>
+    public async ValueTask<PinnedView> PinAsync(INode node, HttpContext http, RangeRequest? range = null)
     {
-        PinnedView? view = null;
-        http.Response.RegisterForDispose(Add(PinNewest, http.Abort, ClientConnection.GetClient(http)));
-        return view!;
-
-        (long, long) PinNewest()
+        while (await node.UnlockedViewAsync(IsLocked, http.RequestAborted) is not null)
         {
-            view = node.View.Pin();
-            return (view.View.RowsIndexed, view.View.ResidentBytes);
+            PinnedView view = null!;
+            var read = Add(PinNewest, http.Abort, ClientConnection.GetClient(http));
+            if (!IsLocked(view.View))
+            {
+                http.Response.RegisterForDispose(read);
+                return view;
+            }
+            view.Dispose();
+            read.Dispose();
+
+            (long, long) PinNewest()
+            {
+                view = node.View.Pin();
+                return (view.View.RowsIndexed, view.View.ResidentBytes);
+            }
         }
+        throw StatusMapping.ToException(StoreError.Timeout);
+
+        bool IsLocked(StateView view) => range is null ? view.Incomplete is not null : view.IsLocked(range);
     }
 
     /// <summary>Registers a read and aborts other reads if the limit is exceeded.</summary>

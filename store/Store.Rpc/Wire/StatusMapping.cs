@@ -164,6 +164,8 @@ public static class StatusMapping
                     + " another lease"
             )
         },
+        { StoreError.KeysLocked, EtcdStatus(StatusCode.Unavailable, "a large request is changing these keys; retry") },
+        { StoreError.SlicesRemain, EtcdStatus(StatusCode.Unavailable, "the request is still being applied") },
         {
             StoreError.TransactionTooLong,
             EtcdStatus(

@@ -21,11 +21,12 @@ sealed class CommandApplier
     readonly AuthRunner auth;
     readonly TenantQuota tenantQuota;
     readonly KeyValueWriter keys;
-    readonly RestoreRunner restores;
+
     readonly CompactionRunner compactions;
     readonly TenantCommands tenants;
 
     public CommandApplier(
+        AppliedBatch batch,
         MvccStore store,
         LeaseTable leases,
         ClusterTable cluster,
@@ -41,13 +42,18 @@ sealed class CommandApplier
         auth = new(users, leases);
         tenantQuota = new(store, users, usage);
         keys = new(store, leases, usage, tenantQuota, responseLimit);
-        restores = new(store, auth, quota, tenantQuota);
+        Slices = new(batch, store, leases, keys, new(store, auth, quota, tenantQuota), responseLimit);
         compactions = new(store, users, usage, times);
         tenants = new(store, keys, users, leases, usage);
     }
 
+    public SliceRunner Slices { get; }
+
     /// <summary>The bit mask of applied operation types. See <see cref="AppliedEntries"/>.</summary>
     public ulong Operations { get; set; }
+
+    /// <summary>Whether a slice has been applied, which must end the batch.</summary>
+    public bool HasSliced { get; set; }
 
     /// <summary>
     /// The index of the last entry that was skipped because it is invalid in every software version, or zero if no
@@ -62,10 +68,12 @@ sealed class CommandApplier
         if (entry.Kind == EntryKind.ConfigChange)
             return ApplyConfigChange(entry);
         if (entry.Data.IsEmpty)
-            return new(entry.Index, 0, StoreError.None, new(store.Revision), null);
+            return WithoutResponse(entry.Index, 0, StoreError.None);
         if (PutCommand.TryRead(entry.Data.Span, out var requestId, out var quotaBytes, out var put))
         {
             Operations |= 1UL << (int)Operation.Put;
+            if (Slices.Locks?.Blocks(store.Reader.Root, new KeyRange(put.Key, [])) == true)
+                return WithoutResponse(entry.Index, requestId, StoreError.KeysLocked);
             responseLimit.Reset(isAwaited(requestId));
             return Complete(entry.Index, requestId, quotaBytes, Put(put, quotaBytes, out var putResponse), putResponse);
         }
@@ -74,17 +82,26 @@ sealed class CommandApplier
         if (!ProposalCheck.IsApplicable(command))
             return Skip(entry.Index, command.RequestId);
         Operations |= 1UL << (int)command.OperationCase;
+        if (command.NextSlice is not null)
+            return Slices.IsRunning
+                ? NextSlice(entry.Index, isAwaited)
+                : WithoutResponse(entry.Index, 0, StoreError.None);
+        return Slices.Blocks(command)
+            ? WithoutResponse(entry.Index, command.RequestId, StoreError.KeysLocked)
+            : Apply(command, entry.Index, isAwaited);
+    }
+
+    ApplyResult Apply(Command command, LogIndex index, Func<ulong, bool> isAwaited)
+    {
         responseLimit.Reset(isAwaited(command.RequestId));
-        var result = Complete(
-            entry.Index,
-            command.RequestId,
-            command.QuotaBytes,
-            Run(command, entry.Index, out var response),
-            response
-        );
-        return (result.Error, command.OperationCase) switch
+        var wasSlicing = Slices.IsRunning;
+        var error = Run(command, index, out var response);
+        var result = Complete(index, command.RequestId, command.QuotaBytes, error, response);
+        if (Slices.IsRunning && !wasSlicing)
+            result = NextSlice(index, isAwaited);
+        return (error, command.OperationCase) switch
         {
-            (StoreError.None, Operation.TokenGrant) => result with { Token = auth.GrantOf(command, entry.Index) },
+            (StoreError.None, Operation.TokenGrant) => result with { Token = auth.GrantOf(command, index) },
             (StoreError.None, Operation.Tenant) when command.Tenant.Batch is { } batch => result with
             {
                 Imported = [.. batch.Leases.Select(grant => leases.Find(new(grant.ID))).OfType<LeaseInfo>()],
@@ -102,7 +119,19 @@ sealed class CommandApplier
     ApplyResult Skip(LogIndex index, ulong requestId)
     {
         LastSkippedIndex = index;
-        return new(index, requestId, StoreError.UnknownMethod, new(store.Revision), null);
+        return WithoutResponse(index, requestId, StoreError.UnknownMethod);
+    }
+
+    ApplyResult WithoutResponse(LogIndex index, ulong requestId, StoreError error) =>
+        new(index, requestId, error, new(store.Revision), null);
+
+    ApplyResult NextSlice(LogIndex index, Func<ulong, bool> isAwaited)
+    {
+        HasSliced = true;
+        var (command, isLast, error, response) = Slices.Next(isAwaited);
+        return isLast
+            ? Complete(index, response is null ? 0 : command.RequestId, command.QuotaBytes, error, response)
+            : WithoutResponse(index, command.RequestId, StoreError.SlicesRemain);
     }
 
     ApplyResult Complete(LogIndex index, ulong requestId, long quotaBytes, StoreError error, IMessage? response)
@@ -135,9 +164,15 @@ sealed class CommandApplier
         return command.OperationCase switch
         {
             Operation.Put => Put(PutFields.From(command.Put), out response),
+            Operation.DeleteRange or Operation.Txn when Slices.DeletesMany(command) => Slices.StartDeletion(
+                command,
+                tenant,
+                out response
+            ),
+            Operation.LeaseRevoke when Slices.DeletesMany(command) => Slices.StartRevocation(command, out response),
             Operation.Txn => keys.Txn(command.Txn, tenant, out response),
             Operation.DeleteRange => DeleteRange(command.DeleteRange, out response),
-            Operation.Restore => restores.Run(command, out response),
+            Operation.Restore => Slices.StartRestore(command, out response),
             Operation.Compaction => Compact(command, out response),
             Operation.Tenant => tenants.Run(command.Tenant, index, out response),
             Operation.LeaseGrant => Grant(command.LeaseGrant, tenant, out response),

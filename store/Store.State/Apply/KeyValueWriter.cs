@@ -50,27 +50,26 @@ sealed class KeyValueWriter(
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         var response = new DeleteRangeResponse();
-        if (range.IsSingle)
-        {
-            if (store.Find(range.From) is { } entry)
-                Delete(entry, request.PrevKv, response);
-        }
-        else
-        {
-            foreach (var entry in store.Reader.LiveEntries(range))
-                Delete(entry, request.PrevKv, response);
-        }
+        List<KeyEntry> entries =
+            !range.IsSingle ? store.Reader.LiveEntries(range)
+            : store.Find(range.From) is { } found ? [found]
+            : [];
+        foreach (var entry in entries)
+            Delete(entry, request.PrevKv ? response : null);
+        response.Deleted = entries.Count;
         response.Header = Responses.Header(store.Reader.Current);
         return response;
     }
 
-    public RangeResponse Range(RangeRequest request)
+    public RangeResponse Range(RangeRequest request) => Range(request, store.Reader);
+
+    public RangeResponse Range(RangeRequest request, RangeReader reader)
     {
         if (!responseLimit.IsAwaited || responseLimit.IsExceeded)
             return new();
         try
         {
-            var result = store.Reader.Range(request, responseLimit.Remaining);
+            var result = reader.Range(request, responseLimit.Remaining);
             Invariant.Require(result is not null);
             return responseLimit.Reserve(result);
         }
@@ -82,7 +81,13 @@ sealed class KeyValueWriter(
     }
 
     /// <summary>Applies a transaction, within the quota of the caller's tenant if it has one.</summary>
-    public StoreError Txn(TxnRequest request, Tenant? tenant, out IMessage? response)
+    /// <param name="operationsFor">Given the transaction's puts, returns what runs its operations instead.</param>
+    public StoreError Txn(
+        TxnRequest request,
+        Tenant? tenant,
+        out IMessage? response,
+        Func<List<PutRequest>, ITxnOperations>? operationsFor = null
+    )
     {
         response = null;
         if (CostEstimator.IsTooLong(store.Reader, request))
@@ -94,7 +99,7 @@ sealed class KeyValueWriter(
             error = quota.AdmitPuts(tenant, CollectionsMarshal.AsSpan(plan.Puts(request)));
         if (error != StoreError.None)
             return error;
-        var result = TxnExecutor.Run(plan, request, this);
+        var result = TxnExecutor.Run(plan, request, operationsFor?.Invoke(plan.Puts(request)) ?? this);
         result.Header.Revision = store.Reader.Current;
         response = result;
         return StoreError.None;
@@ -119,19 +124,26 @@ sealed class KeyValueWriter(
         foreach (var key in lease.AttachedKeys)
             if (store.Find(key) is { } entry)
                 store.Delete(entry);
-        leases.Remove(id);
-        usage.CountLeases(lease.Tenant, -1);
+        Remove(lease);
         return StoreError.None;
     }
 
-    void Delete(in KeyEntry entry, bool withPrevious, DeleteRangeResponse response)
+    /// <summary>Removes a lease without deleting its keys.</summary>
+    public void Remove(LeaseInfo lease)
     {
-        if (withPrevious && TryReserve(entry) && RowForResponse(entry) is { } row)
-            response.PrevKvs.Add(Responses.KeyValueOf(row));
+        leases.Remove(lease.Id);
+        usage.CountLeases(lease.Tenant, -1);
+    }
+
+    /// <summary>Deletes a live key.</summary>
+    /// <param name="receiver">The response to which the previous value is added, if it was requested.</param>
+    public void Delete(in KeyEntry entry, DeleteRangeResponse? receiver)
+    {
+        if (receiver is not null && TryReserve(entry) && RowForResponse(entry) is { } row)
+            receiver.PrevKvs.Add(Responses.KeyValueOf(row));
         store.Delete(entry);
         if (entry.Change.Lease != 0)
             leases.Detach(new(entry.Change.Lease), entry.Key);
-        response.Deleted++;
     }
 
     /// <summary>

@@ -147,6 +147,7 @@ public sealed class PinnedView : IDisposable
     /// </summary>
     internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> Rows(Revision after)
     {
+        Invariant.Require(View.Incomplete is null);
         var recent = published.Tail.Newest(after.Value, View.Revision.Value);
         Revision firstRecent = new(View.Revision.Value + 1 - recent.Count);
         foreach (var (key, row) in Scan(after.Next, firstRecent))

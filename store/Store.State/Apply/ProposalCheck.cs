@@ -45,6 +45,7 @@ public static class ProposalCheck
             or Operation.ClusterVersion
             or Operation.Divergence
             or Operation.RevisionTime
+            or Operation.NextSlice
             or Operation.Incarnation => $"only the leader may propose {command.OperationCase}",
             _ when !IsApplicable(command) => $"the {command.OperationCase} command cannot be applied",
             _ => Describe(Check(command, Math.Max(maxOperations, MinOperations))),

@@ -29,7 +29,7 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
     public long RejectedCost { get; set; }
 
     /// <summary>The bytes used by leases and keys, including uncompacted history.</summary>
-    public long LiveBytes => store.Space.Live + leases.LiveBytes;
+    public long LiveBytes => store.LiveBytes + leases.LiveBytes;
 
     /// <summary>
     /// Checks a write of <paramref name="cost"/> bytes against the quota and returns <c>NoSpace</c> if it must be

@@ -48,6 +48,12 @@ sealed class ResponseMemoryLimit(long maxCost)
     public void Reset(bool isAwaited) =>
         (IsAwaited, Remaining, IsExceeded, IsCorrupt) = (isAwaited, maxCost, false, false);
 
+    /// <summary>Returns the usage of the current command, whose response is completed by a later entry.</summary>
+    public Usage Suspend() => new(Remaining, IsExceeded, IsCorrupt);
+
+    public void Resume(Usage usage, bool isAwaited) =>
+        (IsAwaited, (Remaining, IsExceeded, IsCorrupt)) = (isAwaited, usage);
+
     /// <summary>Abandons the response, so that the command is applied without reading more rows for it.</summary>
     public void AbandonAsCorrupt() => (IsExceeded, IsCorrupt) = (true, true);
 
@@ -78,4 +84,6 @@ sealed class ResponseMemoryLimit(long maxCost)
             Reserve(keyValue.Length);
         return Responses.Range(result);
     }
+
+    public readonly record struct Usage(long Remaining, bool IsExceeded, bool IsCorrupt);
 }

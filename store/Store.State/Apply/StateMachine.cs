@@ -1,3 +1,6 @@
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 
@@ -18,6 +21,12 @@ public sealed record StateOptions
     /// engine in parts before it completes.
     /// </summary>
     public long MaxBatchBytes { get; init; } = 4 << 20;
+
+    /// <summary>
+    /// The number of key changes above which a command that this member proposes is applied in slices of that size, or
+    /// zero to apply every command at once. See <see cref="SliceRunner"/>.
+    /// </summary>
+    public uint SliceKeys { get; init; }
 
     /// <summary>The quota on live bytes. Zero or a negative value disables the quota.</summary>
     public long QuotaBytes { get; init; } = 2L << 30;
@@ -85,7 +94,7 @@ public sealed partial class StateMachine
         quota = new(store, leases, cluster);
         times = new(batch, engine);
         responses = new(options.MaxResponseBytes);
-        commands = new(store, leases, cluster, auth, usage, quota, times, responses);
+        commands = new(batch, store, leases, cluster, auth, usage, quota, times, responses);
     }
 
     /// <summary>
@@ -169,14 +178,16 @@ public sealed partial class StateMachine
     }
 
     /// <summary>
-    /// Fills in the fields of a command that depend on this member's options: the quota, history retention and the
-    /// minimum lease TTL. Also assigns a lease ID if the client did not provide one. The fields are set before the
-    /// command is appended to the Raft log, so that members with different options apply it identically.
+    /// Fills in the fields of a command that depend on this member's options: the quota, history retention, the slice
+    /// size and the minimum lease TTL. Also assigns a lease ID if the client did not provide one. The fields are set
+    /// before the command is appended to the Raft log, so that members with different options apply it identically.
     /// </summary>
     /// <param name="leaseId">A random positive ID, which is used if a lease grant has no ID.</param>
     public void PrepareProposal(Command command, LeaseId leaseId)
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
+        if (MayChangeManyKeys(command))
+            command.SliceKeys = options.SliceKeys;
         if (command.Compaction is not null)
             command.RetainHistory =
                 options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
@@ -197,7 +208,7 @@ public sealed partial class StateMachine
     /// </param>
     /// <param name="maxChanges">
     /// The number of key changes after which the method stops and leaves the remaining entries unapplied. Retained
-    /// memory also counts toward this limit.
+    /// memory also counts toward this limit. The method also stops after a slice.
     /// </param>
     public IReadOnlyList<ApplyResult> Apply(
         IReadOnlyList<Entry> entries,
@@ -208,7 +219,7 @@ public sealed partial class StateMachine
         isAwaited ??= static _ => true;
         store.RefreshCache();
         var results = new List<ApplyResult>(entries.Count);
-        commands.Operations = 0;
+        (commands.Operations, commands.HasSliced) = (0, false);
         var (indexed, reservedBefore) = (store.RowsIndexed, responses.TotalReserved);
         foreach (var entry in entries)
         {
@@ -218,7 +229,7 @@ public sealed partial class StateMachine
             // Only the change list retains rows that have already been written to the engine.
             var retained =
                 Math.Max(batch.Writes.SizeBytes, store.ChangeBytes) + responses.TotalReserved - reservedBefore;
-            if (store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
+            if (commands.HasSliced || store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
                 break;
             Invariant.Require(entry.Index == Applied.Next);
             results.Add(commands.Run(entry, isAwaited));
@@ -231,6 +242,20 @@ public sealed partial class StateMachine
         Write();
         Publish();
         return results;
+    }
+
+    /// <summary>Whether a command is being applied in slices, for which the leader must propose more entries.</summary>
+    public bool IsSlicing => commands.Slices.IsRunning;
+
+    /// <summary>
+    /// Completes the sliced command, if there is one, with entries that are not in the Raft log. Use this method only
+    /// on a copy of the state that no member runs on.
+    /// </summary>
+    public void FinishSlices()
+    {
+        var slice = new Command { NextSlice = new() }.ToByteArray();
+        while (IsSlicing)
+            Apply([new(AppliedTerm, Applied.Next, EntryKind.Normal, slice)], static _ => false);
     }
 
     /// <summary>The entries that the last call to <see cref="Apply"/> applied.</summary>
@@ -274,11 +299,28 @@ public sealed partial class StateMachine
         return compactor.CanStep(last);
     }
 
+    static bool MayChangeManyKeys(Command command) =>
+        command.Txn is { } txn
+            ? DeletesRange(txn.Success) || DeletesRange(txn.Failure)
+            : command is { DeleteRange.RangeEnd.IsEmpty: false } or { LeaseRevoke: not null } or { Restore: not null };
+
+    static bool DeletesRange(RepeatedField<RequestOp> operations)
+    {
+        for (var i = 0; i < operations.Count; i++)
+            if (
+                operations[i].RequestDeleteRange is { RangeEnd.IsEmpty: false }
+                || (operations[i].RequestTxn is { } txn && (DeletesRange(txn.Success) || DeletesRange(txn.Failure)))
+            )
+                return true;
+        return false;
+    }
+
     void Restore()
     {
         cluster.Restore(engine);
         auth.Restore(engine);
         leases.Restore(engine);
+        commands.Slices.Restore(engine);
         compactor.Restore();
         var state = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
         (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
@@ -321,6 +363,7 @@ public sealed partial class StateMachine
         published.Latest = new(published, store.Freeze(), State, store.Points, cluster.View, auth.View)
         {
             HistoryFloors = store.Floors,
+            Locks = commands.Slices.Locks is { Incomplete: not null } locks ? locks : null,
             Usage = usage.Saved,
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,

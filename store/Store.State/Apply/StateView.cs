@@ -35,6 +35,21 @@ public sealed partial class StateView
 
     public Revision Revision { get; }
 
+    /// <summary>The keys whose state at the <see cref="Incomplete"/> revision and later cannot be read yet.</summary>
+    internal KeyLocks? Locks { get; init; }
+
+    /// <summary>
+    /// The revision that is still being applied in slices, or <c>null</c>. Anything that reads the whole state, such as
+    /// a snapshot, needs a view without one.
+    /// </summary>
+    public IncompleteRevision? Incomplete => Locks?.Incomplete;
+
+    /// <summary>The latest revision at which all keys can be read.</summary>
+    public Revision CompleteRevision => Incomplete is { } sliced ? new(sliced.Revision.Value - 1) : Revision;
+
+    /// <summary>Returns whether the request must wait for a later view. See <see cref="Incomplete"/>.</summary>
+    public bool IsLocked(RangeRequest request) => Locks?.Blocks(reader.Root, request) == true;
+
     /// <summary>
     /// The lowest of the <see cref="CompactionPoints"/>, which is the only one without tenants. As in etcd, it is -1
     /// before the first compaction.
@@ -113,15 +128,17 @@ public sealed partial class StateView
 
     /// <summary>
     /// Serves a validated range request without decoding the rows. Can fail with <c>Compacted</c>,
-    /// <c>FutureRevision</c> or <c>InvalidSortOption</c>. If a concurrent compaction removes rows during a read of the
-    /// current revision, the read is served from a later view.
+    /// <c>FutureRevision</c>, <c>InvalidSortOption</c> or <c>KeysLocked</c>. If a concurrent compaction removes rows
+    /// during a read of the current revision, the read is served from a later view.
     /// </summary>
     /// <param name="maxCost">
     /// The memory limit for the rows, in bytes. A larger result fails with <see cref="StoreError.ResponseTooLarge"/>.
     /// </param>
     public RangeResult Range(RangeRequest request, long maxCost = long.MaxValue) =>
         Read((request, maxCost), static (view, args) =>
-            CompleteIfNotNull(view.reader.Range(args.request, args.maxCost))
+            view.IsLocked(args.request)
+                ? (true, new(StoreError.KeysLocked, view.Revision, [], More: false, 0))
+                : CompleteIfNotNull(view.reader.Range(args.request, args.maxCost))
         );
 
     /// <summary>
@@ -135,7 +152,22 @@ public sealed partial class StateView
     internal Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) =>
         from.Value < CompactionPoints.HighestIn(key, rangeEnd)
             ? from
-            : new(FirstChangeFinder.Find(reader.Root, new(key, rangeEnd), from.Value, Revision.Value));
+            : new(
+                FirstChangeFinder.Find(
+                    reader.Root,
+                    new(key, rangeEnd),
+                    from.Value,
+                    LastSearchable(new(key, rangeEnd), from)
+                )
+            );
+
+    /// <summary>Returns the revision up to which the index shows all changes of the range from a revision on.</summary>
+    long LastSearchable(KeyRange range, Revision from) =>
+        (
+            Incomplete is { } sliced && from <= sliced.Revision && sliced.Keys.Overlaps(range)
+                ? CompleteRevision
+                : Revision
+        ).Value;
 
     /// <summary>
     /// Returns whether the transaction would put or delete any key in this view. Only the comparisons are evaluated.
@@ -145,7 +177,7 @@ public sealed partial class StateView
 
     /// <summary>
     /// Serves a transaction without a log entry if the selected branches contain only reads. Returns <c>null</c> if the
-    /// transaction would write and must be proposed. The request must have passed
+    /// transaction must be proposed, because it would write or touches locked keys. The request must have passed
     /// <see cref="RequestValidation.CheckTxn"/>.
     /// </summary>
     /// <param name="maxCost">
@@ -154,7 +186,9 @@ public sealed partial class StateView
     /// </param>
     public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue) =>
         Read((request, maxCost), static (view, args) =>
-            (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
+            view.Locks?.Blocks(view.reader.Root, args.request) == true
+                ? (true, null)
+                : (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
         );
 
     /// <summary>Estimates the cost of applying a command to this view.</summary>
@@ -186,18 +220,20 @@ public sealed partial class StateView
 
     /// <summary>
     /// Returns the CRC-32C of all keys and values up to a revision, computed like etcd's HashKV. Zero selects the
-    /// current revision. Can fail with <c>Compacted</c> or <c>FutureRevision</c>.
+    /// current revision. Can fail with <c>Compacted</c>, <c>FutureRevision</c> or <c>KeysLocked</c>.
     /// </summary>
     public HashResult HashKv(Revision revision) => HashKvCancelable(revision, () => false);
 
     /// <summary>Computes the same hash as <see cref="HashKv"/> but supports cancellation.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="isCanceled"/> returned <c>true</c>.</exception>
     public HashResult HashKvCancelable(Revision revision, Func<bool> isCanceled) =>
-        Read((revision, isCanceled), static (view, args) =>
-            HashReader.Hash(view.RowsUpTo, view.reader, args.revision.Value, isCanceled: args.isCanceled) is { } result
+        Read((revision, isCanceled), static (view, args) => view.Incomplete is { } sliced
+            && (args.revision.Value <= 0 || args.revision >= sliced.Revision)
+                ? (true, new() { Error = StoreError.KeysLocked })
+            : HashReader.Hash(view.RowsUpTo, view.reader, args.revision.Value, isCanceled: args.isCanceled)
+                is { } result
                 ? (true, result)
-                : (false, default)
-        );
+            : (false, default));
 
     IEnumerable<EngineRow> RowsUpTo(byte[] end) => published.Engine.Scan(Table.Revisions, Array.Empty<byte>(), end);
 
@@ -222,9 +258,13 @@ public sealed partial class StateView
 
     /// <summary>
     /// Serializes the key index for <see cref="IKeyValueEngine.Save"/>. Startup can use the saved index only after all
-    /// changes up to this view have been flushed.
+    /// changes up to this view have been flushed. The view must not have an <see cref="Incomplete"/> revision.
     /// </summary>
-    public IEnumerable<ReadOnlyMemory<byte>> SerializeIndex() => SavedIndex.Serialize(reader.Root, Revision.Value);
+    public IEnumerable<ReadOnlyMemory<byte>> SerializeIndex()
+    {
+        Invariant.Require(Incomplete is null);
+        return SavedIndex.Serialize(reader.Root, Revision.Value);
+    }
 
     /// <summary>
     /// Runs a read against this view. If compaction has deleted rows that the read needs, retries it against a later

@@ -40,6 +40,12 @@ public static class MetaKeys
     /// <summary>The key of the tenant settings and the tenant ID counter.</summary>
     public static readonly byte[] TenantCatalog = [11];
 
+    /// <summary>The key of the progress of the command that is being applied in slices, if there is one.</summary>
+    public static readonly byte[] SlicedCommand = [12];
+
+    /// <summary>The key of the quota bytes that sliced revisions have superseded.</summary>
+    public static readonly byte[] SlicedHistory = [13];
+
     /// <summary>The key prefixes of the segments of the two <see cref="RevisionMap"/> instances.</summary>
     public static readonly byte[] CompactionPoints = [26],
         HistoryFloors = [27];

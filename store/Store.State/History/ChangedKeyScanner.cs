@@ -25,6 +25,9 @@ sealed class ChangedKeyScanner(
     ReadOnlyMemory<byte> next = key;
     bool isDone;
 
+    /// <summary>The key at which the next page starts, or <c>null</c> if there are no more pages.</summary>
+    public ReadOnlyMemory<byte>? NextKey => isDone ? default(ReadOnlyMemory<byte>?) : next;
+
     /// <summary>
     /// Returns the next page, or an empty list after the last page. The returned list is reused by the next call.
     /// </summary>

@@ -32,7 +32,13 @@ public sealed class RestorePlan
         keys = new(reader, restore.Key.Memory, restore.RangeEnd.Memory, restore.ToRevision, reader.Current);
     }
 
-    public RestoreTotals Totals { get; } = new();
+    public RestoreTotals Totals { get; internal init; } = new();
+
+    /// <inheritdoc cref="ChangedKeyScanner.NextKey"/>
+    internal ReadOnlyMemory<byte>? NextKey => keys.NextKey;
+
+    /// <summary>An upper bound on the size of the old and current values that were read, in bytes.</summary>
+    internal long ReadBytes { get; private set; }
 
     /// <summary>
     /// The keys that the restore leaves unchanged. Each entry also records how the key has changed since the target
@@ -48,7 +54,7 @@ public sealed class RestorePlan
 
     /// <summary>
     /// The number of keys that were examined and the size of their old values, including keys that are left unchanged.
-    /// Applying the restore repeats this work on the replica thread.
+    /// Every member repeats this work when it applies the restore.
     /// </summary>
     public (long Keys, long Bytes) Examined { get; private set; }
 
@@ -72,6 +78,7 @@ public sealed class RestorePlan
         {
             var oldRow = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
             Examined = (Examined.Keys + 1, Examined.Bytes + oldRow.Length);
+            ReadBytes += oldRow.Length + key.Entry.Change.ValueBytes;
             var keptBefore = Totals.Kept;
             var kubernetes = KubernetesKeyOf(key, oldRow);
             if (Classify(key, oldRow, kubernetes) is { } kind)

@@ -4,19 +4,28 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>Applies a restore atomically in a single revision.</summary>
+/// <summary>
+/// Applies a restore atomically in a single revision. A large restore makes two passes in slices: the first only plans,
+/// because a restore that fails must not take a revision, and the second writes.
+/// </summary>
 sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, TenantQuota tenantQuota)
 {
-    const int PageKeys = 1_000;
+    /// <summary>The number of keys after which the size of a slice is checked. Each can have large values.</summary>
+    const int PageKeys = 8;
+
+    /// <summary>Restoring a key reads its old value, which takes about as long as this many deletions.</summary>
+    const int DeletionsPerKey = 4;
+
+    public static RestoreResponse ResponseOf(SlicedCommand sliced, long revision) =>
+        new() { Header = Responses.Header(revision), Totals = sliced.Totals };
 
     /// <summary>
-    /// Applies a restore command. Can return <c>Compacted</c>, <c>FutureRevision</c>, <c>PermissionDenied</c>,
-    /// <c>PlanOutdated</c> or <c>NoSpace</c>.
+    /// Plans the first slice, and applies the restore if no keys remain. Can return <c>Compacted</c>,
+    /// <c>FutureRevision</c> or the errors of <see cref="Continue"/>.
     /// </summary>
-    public StoreError Run(Command command, out IMessage? response)
+    public StoreError Start(SlicedCommand sliced)
     {
-        response = null;
-        var restore = command.Restore;
+        var (command, restore) = (sliced.Command, sliced.Command.Restore);
         var mayReadRetained =
             Authorization.Check(
                 auth.View,
@@ -24,29 +33,88 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, Tenant
                 RequiredAccess.ReadCompacted,
                 _ => null
             ) == StoreError.None;
-        var reader = mayReadRetained ? store.Reader with { Compacted = store.Floors } : store.Reader;
-        var oldest = reader.Compacted.HighestIn(restore.Key.Span, restore.RangeEnd.Span);
+        var oldest = (mayReadRetained ? store.Floors : store.Points).HighestIn(restore.Key.Span, restore.RangeEnd.Span);
         var error = RestoreRules.Check(new(store.Revision), new(oldest), restore);
         if (error != StoreError.None)
             return error;
-        var plan = new RestorePlan(reader, restore);
-        var keys = new List<RestoredKey>();
-        while (plan.Next(PageKeys) is { } page)
-            keys.AddRange(page);
+        error = Plan(sliced, out var keys);
+        if (error == StoreError.None && sliced.Remaining.Count == 0)
+            keys.ForEach(Write);
+        return error;
+    }
+
+    /// <summary>
+    /// Plans or writes the next slice. Planning can return <c>PermissionDenied</c>, <c>PlanOutdated</c> or
+    /// <c>NoSpace</c>.
+    /// </summary>
+    public StoreError Continue(SlicedCommand sliced)
+    {
+        if (sliced.Revision > 0)
+        {
+            WriteSlice(sliced);
+            return StoreError.None;
+        }
+        var error = Plan(sliced, out _);
+        var changes = sliced.Totals.Recreated + sliced.Totals.Changed + sliced.Totals.Deleted;
+        if (error != StoreError.None || sliced.Remaining.Count > 0 || changes == 0)
+            return error;
+        (sliced.Revision, sliced.SupersededBytes) = (store.Revision + 1, store.Space.SupersededBytes);
+        sliced.Remaining.Add(
+            new SlicedRange
+            {
+                Key = sliced.Command.Restore.Key,
+                RangeEnd = sliced.Command.Restore.RangeEnd,
+                NextSub = store.Reserve((int)changes),
+            }
+        );
+        store.EndCommand();
+        WriteSlice(sliced);
+        return StoreError.None;
+    }
+
+    StoreError Plan(SlicedCommand sliced, out List<RestoredKey> keys)
+    {
+        var command = sliced.Command;
+        var plan = NextSlice(sliced, sliced.Totals, out keys);
+        sliced.Cost += plan.Cost;
         if (auth.Enabled && !auth.CanRestore(command, keys.Select(key => key.Key.Entry.Key)))
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
-        if (auth.View.TenantOf(command.Username) is { } tenant)
-            error = tenantQuota.Admit(tenant, plan.Cost, addsKeys: plan.Totals.Recreated > 0);
-        if (error == StoreError.None)
-            error = quota.Admit(plan.Cost, command.QuotaBytes);
-        if (error != StoreError.None)
-            return error;
-        foreach (var key in keys)
-            Write(key);
-        response = new RestoreResponse { Header = Responses.Header(store.Reader.Current), Totals = plan.Totals };
-        return StoreError.None;
+        if (sliced.Remaining.Count > 0)
+            return StoreError.None;
+        var error = auth.View.TenantOf(command.Username) is { } tenant
+            ? tenantQuota.Admit(tenant, sliced.Cost, addsKeys: sliced.Totals.Recreated > 0)
+            : StoreError.None;
+        return error == StoreError.None ? quota.Admit(sliced.Cost, command.QuotaBytes) : error;
+    }
+
+    void WriteSlice(SlicedCommand sliced)
+    {
+        var range = sliced.Remaining[0];
+        NextSlice(sliced, new(), out var keys);
+        store.BeginSlice(new(new(sliced.Revision), range.NextSub), sliced.SupersededBytes);
+        keys.ForEach(Write);
+        range.NextSub = store.EndSlice();
+    }
+
+    /// <summary>Plans the keys of one slice and removes them from the remaining range.</summary>
+    RestorePlan NextSlice(SlicedCommand sliced, RestoreTotals totals, out List<RestoredKey> keys)
+    {
+        var (range, limit) = (sliced.Remaining[0], sliced.Command.SliceKeys);
+        var plan = new RestorePlan(store.Reader, new(sliced.Command.Restore) { Key = range.Key }) { Totals = totals };
+        keys = [];
+        while (plan.Next(limit == 0 ? int.MaxValue : (int)Math.Min(limit, PageKeys)) is { } page)
+        {
+            keys.AddRange(page);
+            if (plan.Examined.Keys * DeletionsPerKey >= limit || plan.ReadBytes >= SliceRunner.MaxSliceBytes)
+                break;
+        }
+        if (plan.NextKey is { } next)
+            range.Key = UnsafeByteOperations.UnsafeWrap(next);
+        else
+            sliced.Remaining.Clear();
+        return plan;
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace Store.State;
 
 /// <summary>The replicated state of a lease. Only the leader tracks its expiration time.</summary>
@@ -27,7 +29,12 @@ public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSec
 
     /// <summary>Returns up to <paramref name="maxCount"/> attached keys that sort after the given key.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> KeysAfter(ReadOnlySpan<byte> key, int maxCount) =>
-        From([.. key, 0]) is { } rest ? [.. rest.Take(maxCount)] : [];
+        [.. KeysFrom([.. key, 0], maxCount)];
+
+    /// <summary>The smallest span that contains all attached keys, of which there must be at least one.</summary>
+    internal KeySpan Span => new(ByteString.CopyFrom(keys!.Min), ByteString.CopyFrom([.. keys.Max!, 0]));
+
+    internal List<byte[]> KeysFrom(byte[] key, int maxCount) => From(key) is { } rest ? [.. rest.Take(maxCount)] : [];
 
     /// <summary>Returns the first attached key that is greater than or equal to the given key.</summary>
     internal byte[]? FirstFrom(byte[] key) => From(key)?.Min;

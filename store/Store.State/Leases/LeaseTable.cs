@@ -34,6 +34,9 @@ sealed class LeaseTable(AppliedBatch batch)
 
     public LargeLeases LargeLeases { get; private set; } = LargeLeases.None;
 
+    /// <summary>The lease whose keys are being deleted in slices. It has already been removed from the table.</summary>
+    public LeaseInfo? Revoking { get; set; }
+
     /// <summary>All leases, ordered by ID.</summary>
     public IEnumerable<LeaseInfo> All => leases.Select(slot => slot.Lease!);
 
@@ -119,6 +122,9 @@ sealed class LeaseTable(AppliedBatch batch)
 
     public void Attach(LeaseId id, byte[] key)
     {
+        if (Revoking?.Id == id)
+            Revoking.Attach(key);
+
         if (Find(id) is not { } lease)
             return;
         lease.Attach(key);

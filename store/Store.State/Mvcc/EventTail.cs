@@ -44,6 +44,13 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
         }
     }
 
+    /// <summary>Evicts all revisions. The next revision to be added does not have to be consecutive.</summary>
+    public void Clear()
+    {
+        while (sizes.Count > 0)
+            EvictOldest();
+    }
+
     /// <summary>Returns the events of a revision, or <c>null</c> if they are not in the ring.</summary>
     public RevisionEvents? Find(long revision) => At(revision)?.EventsOf(revision);
 

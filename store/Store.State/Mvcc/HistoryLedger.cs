@@ -43,13 +43,18 @@ public readonly struct HistoryLedger
         return latest.Revision;
     }
 
-    /// <summary>Records that a change in the given revision superseded a value.</summary>
+    /// <summary>
+    /// Records that a change in the given revision superseded a value. A slice counts as the latest recorded revision.
+    /// </summary>
     internal HistoryLedger Add(long revision, long bytes)
     {
         // Sample only at the end of a revision, because a revision is trimmed as a whole.
         var isDue =
             revision > latest.Revision && latest.Total - samples[^1].Total >= Math.Max(MinStepBytes, Bytes / Steps);
-        return new(isDue ? samples.Add(latest) : samples, new(revision, latest.Total + bytes));
+        return new(
+            isDue ? samples.Add(latest) : samples,
+            new(Math.Max(revision, latest.Revision), latest.Total + bytes)
+        );
     }
 
     internal HistoryLedger Trim(long floor) =>

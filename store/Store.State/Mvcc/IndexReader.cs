@@ -12,6 +12,9 @@ interface IEntryVisitor
 /// </summary>
 static class IndexReader
 {
+    /// <summary>The epoch of the nodes that <see cref="Without(IndexNode, KeyRange)"/> copies.</summary>
+    const long DetachedEpoch = -1;
+
     public static KeyEntry? Find(IndexNode node, ReadOnlySpan<byte> key)
     {
         while (node is InnerNode inner)
@@ -92,6 +95,32 @@ static class IndexReader
                 isLast: !range.IsUnbounded,
                 ref visitor
             );
+    }
+
+    /// <summary>Returns a tree without the keys of a range, in O(log n) time. The given tree is not modified.</summary>
+    public static IndexNode Without(IndexNode root, KeyRange range) =>
+        Without(root, range, isFirst: true, isLast: !range.IsUnbounded);
+
+    static IndexNode Without(IndexNode node, KeyRange range, bool isFirst, bool isLast)
+    {
+        if (!isFirst && !isLast)
+            return new LeafNode(DetachedEpoch);
+        var (from, to) = Slots(node, range, isFirst, isLast);
+        var copy = node.Editable(DetachedEpoch);
+        for (var slot = to; slot >= from; slot--)
+        {
+            if (copy is InnerNode inner)
+                inner.Children[slot] = Without(
+                    inner.Children[slot],
+                    range,
+                    isFirst && slot == from,
+                    isLast && slot == to
+                );
+            else
+                ((LeafNode)copy).RemoveAt(slot);
+        }
+        copy.Recount();
+        return copy;
     }
 
     /// <summary>Counts the matching keys in one subtree.</summary>

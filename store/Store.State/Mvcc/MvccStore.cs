@@ -27,6 +27,14 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// <summary>The changes made by the batch of entries that is being applied.</summary>
     List<TailChange> changes = [];
 
+    readonly SlicedHistory slicedHistory = new(batch);
+
+    /// <summary>The slice that is being written. See <see cref="BeginSlice"/>.</summary>
+    Slice? slice;
+
+    /// <summary>Whether the current batch contains a revision that is completed by slices.</summary>
+    bool hasReserved;
+
     /// <summary>The latest revision, excluding the changes of the current command.</summary>
     public long Revision { get; private set; } = StateMetadata.New.Revision;
 
@@ -40,6 +48,9 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     public IReadOnlyList<Compaction> Compactions { get; private set; } = [];
 
     public SpaceUsage Space { get; private set; }
+
+    /// <summary>The bytes of keys that count toward the quota, including uncompacted history.</summary>
+    public long LiveBytes => Space.Live + slicedHistory.Bytes;
 
     /// <summary>The number of changes that the current command has made so far.</summary>
     public int Changes { get; private set; }
@@ -99,7 +110,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
             Lease = lease,
         };
         var row = Cache.Reserve(id, Row.Size(fields));
-        Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, Space.SupersededBytes);
+        Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, SupersededTotal);
         Account(key, previous, ChangeOf(id, fields, tombstone: false));
         TotalPutBytes += key.Length + value.Length;
         Record(id, row.Bytes, previous);
@@ -113,10 +124,32 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         var id = NextId();
         var key = old.Key;
         var fields = new KeyValueFields { Key = key, Mod = id.Main.Value };
-        var row = Row.Encode(fields, tombstone: true, old.Id, Space.SupersededBytes);
+        var row = Row.Encode(fields, tombstone: true, old.Id, SupersededTotal);
         Account(key, old, ChangeOf(id, fields, tombstone: true));
         Record(id, row, old);
         IndexChange(index.Find(key), key, id, fields, tombstone: true);
+    }
+
+    /// <summary>Reserves sub revisions of the current command for slices, and returns the first.</summary>
+    public int Reserve(int count)
+    {
+        (hasReserved, Changes) = (true, Changes + count);
+        return Changes - count;
+    }
+
+    /// <summary>
+    /// Directs the following changes to reserved sub revisions. A slice must be the last change in its batch, because
+    /// its rows cannot be read until the batch has been written.
+    /// </summary>
+    /// <param name="supersededTotal">The value of <see cref="SpaceUsage.SupersededBytes"/> before the revision.</param>
+    public void BeginSlice(RowId first, long supersededTotal) => slice = new(first, supersededTotal);
+
+    /// <summary>Ends the slice and returns the next unused sub revision.</summary>
+    public int EndSlice()
+    {
+        (var ended, slice) = (slice!, null);
+        slicedHistory.Add(ended.Next.Main.Value, ended.SupersededBytes);
+        return ended.Next.Sub;
     }
 
     /// <summary>
@@ -137,7 +170,12 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     public void OnBatchWritten()
     {
         rows.Clear();
-        published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
+        // The tail holds consecutive, complete revisions. Watchers read a sliced revision from the engine.
+        if (hasReserved)
+            published.Tail.Clear();
+        else
+            published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
+        hasReserved = false;
         if (changes.Count > MaxRetainedChanges)
             changes = [];
         changes.Clear();
@@ -164,6 +202,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         // The empty key never belongs to a tenant.
         if (after.At([]) > before.At([]))
             Space = Space with { CompactedBytes = Math.Max(Space.CompactedBytes, SupersededUpTo(after.At([]))) };
+        slicedHistory.FreeUpTo(after.At([]));
         if (before.IsUniform && after.IsUniform)
             Compactions =
             [
@@ -185,7 +224,11 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// Stops counting the existing history toward the quota. A new tenant may take over keys with history and trim it,
     /// after which <see cref="SupersededUpTo"/> would depend on each member's progress for these revisions.
     /// </summary>
-    public void DiscountHistory() => Space = Space with { CompactedBytes = Space.SupersededBytes };
+    public void DiscountHistory()
+    {
+        Space = Space with { CompactedBytes = Space.SupersededBytes };
+        slicedHistory.FreeUpTo(Revision);
+    }
 
     /// <summary>Clears <see cref="Compactions"/> because their rows may be deleted from now on.</summary>
     public void ForgetCompactions() => Compactions = [];
@@ -217,6 +260,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     public void Restore(in StateMetadata state, long deletedUpTo, LeaseTable leases)
     {
         (Revision, Space) = (state.Revision, state.Space);
+        slicedHistory.Restore(published.Engine);
         Points = RevisionMap.Load(published.Engine, MetaKeys.CompactionPoints, state.Compacted);
         Floors = RevisionMap.Load(published.Engine, MetaKeys.HistoryFloors, state.Compacted);
         var from = Array.Empty<byte>();
@@ -293,7 +337,9 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         return changes.Count > 0 ? Row.SupersededBytes(changes[0].Row.Span) : Space.SupersededBytes;
     }
 
-    RowId NextId() => new(new(Revision + 1), Changes);
+    RowId NextId() => slice?.Next ?? new(new(Revision + 1), Changes);
+
+    long SupersededTotal => slice?.SupersededTotal ?? Space.SupersededBytes;
 
     /// <summary>
     /// Adds a key's next change to the index. A tombstone below the compacted revision is dropped from the history,
@@ -320,16 +366,20 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     {
         var put = Space.PutBytes + (change.Tombstone ? 0 : SpaceUsage.CostOf(key.Length, change.ValueBytes));
         var superseded = previous?.Cost ?? 0;
-        Space = usage.Record(key, previous, change)
-            ? Space with
-            {
-                PutBytes = put - superseded,
-            }
-            : Space with
-            {
-                PutBytes = put,
-                SupersededBytes = Space.SupersededBytes + superseded,
-            };
+        var isTenant = usage.Record(key, previous, change);
+        if (!isTenant)
+            slice?.SupersededBytes += superseded;
+        Space =
+            isTenant || slice is not null
+                ? Space with
+                {
+                    PutBytes = put - superseded,
+                }
+                : Space with
+                {
+                    PutBytes = put,
+                    SupersededBytes = Space.SupersededBytes + superseded,
+                };
     }
 
     void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
@@ -342,15 +392,31 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     void Record(RowId id, ReadOnlyMemory<byte> row, KeyEntry? previous)
     {
         batch.Put(Table.Revisions, Row.EngineKey(id), row);
+        var superseded = previous is { } entry ? Cache.Supersede(entry.Id) : null;
+        // A slice is never written early, because its rows must become durable together with its progress.
+        if (slice is not null)
+        {
+            slice.Next = id with { Sub = id.Sub + 1 };
+            return;
+        }
         rows.Add(id, row);
         if (batch.Writes.SizeBytes > maxBatchBytes)
             WriteRowsEarly();
-        var superseded = previous is { } entry ? Cache.Supersede(entry.Id) : null;
         // A value put earlier in the same transaction is never reported as a previous value.
         var previousRow = previous?.Main == id.Main.Value ? default : superseded.GetValueOrDefault();
         changes.Add(new(id, row, previousRow));
         ChangeBytes += row.Length + previousRow.Length;
         Changes++;
+    }
+
+    sealed class Slice(RowId first, long supersededTotal)
+    {
+        public RowId Next { get; set; } = first;
+
+        public long SupersededTotal => supersededTotal;
+
+        /// <summary>The quota bytes outside all tenants that this slice has superseded.</summary>
+        public long SupersededBytes { get; set; }
     }
 
     /// <summary>Rebuilds lease attachments and memory accounting from the index.</summary>

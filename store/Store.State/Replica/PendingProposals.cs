@@ -27,6 +27,15 @@ sealed class PendingProposals(long timeoutTicks)
         arrivals.Enqueue((requestId, now));
     }
 
+    /// <summary>Restarts the timeout of a pending request.</summary>
+    public void Extend(ulong requestId, long now)
+    {
+        if (waiting[requestId].StartTick == now)
+            return;
+        waiting[requestId] = waiting[requestId] with { StartTick = now };
+        arrivals.Enqueue((requestId, now));
+    }
+
     public bool Contains(ulong requestId) => waiting.ContainsKey(requestId);
 
     public ReadOnlyMemory<byte> CommandOf(ulong requestId) => waiting[requestId].Command;
@@ -61,7 +70,7 @@ sealed class PendingProposals(long timeoutTicks)
         )
         {
             arrivals.Dequeue();
-            if (Remove(oldest.RequestId))
+            if (waiting.GetValueOrDefault(oldest.RequestId).StartTick == oldest.StartTick && Remove(oldest.RequestId))
                 yield return oldest;
         }
     }

@@ -100,7 +100,7 @@ public sealed partial class Replica
         ttlResets.Clear();
         (comparison, disputed) = (null, false);
         lastChange = LogIndex.Zero;
-        (hasExpired, revokingUntil) = (false, LogIndex.Zero);
+        (hasExpired, revokingUntil, slicingUntil) = (false, LogIndex.Zero, LogIndex.Zero);
         if (!IsLeader)
             return;
         leadingSinceTick = now;
@@ -158,6 +158,7 @@ public sealed partial class Replica
 
     void LeaderTick()
     {
+        ProposeSlice();
         LoadLeases();
         if (now < nextLeaseCheckTick)
             return;

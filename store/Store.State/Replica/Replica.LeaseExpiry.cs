@@ -13,7 +13,7 @@ public sealed partial class Replica
 {
     /// <summary>
     /// The maximum size of one revocation batch, counting each lease and each attached key as one. A full batch takes a
-    /// few milliseconds to apply. A lease is never split across batches.
+    /// few milliseconds to apply. A larger lease ends its batch and is revoked in slices.
     /// </summary>
     const int RevokeBatchCost = 1_000;
 

@@ -28,9 +28,11 @@ public sealed partial class Replica
     /// </summary>
     readonly HashSet<ulong> undecidable = [];
 
-    /// <summary>The pending requests that have been submitted to the Raft core.</summary>
+    /// <summary>The pending requests that have been submitted to the Raft core and not applied yet.</summary>
     IEnumerable<ulong> InFlight =>
-        pending.Ids.Except(proposalIds).Except(changes.Select(waiting => waiting.Change.RequestId));
+        pending
+            .Ids.Except([.. proposalIds, .. locked, slicedRequest])
+            .Except(changes.Select(waiting => waiting.Change.RequestId));
 
     void OrphanProposals(Term ended)
     {
@@ -64,8 +66,13 @@ public sealed partial class Replica
                 retries.Add(requestId);
         }
         orphaned.Clear();
-        proposalIds.InsertRange(0, retries);
-        proposals.InsertRange(0, retries.Select(id => new ProposedEntry(EntryKind.Normal, pending.CommandOf(id))));
+        ProposeAgain(retries);
+    }
+
+    void ProposeAgain(List<ulong> requestIds)
+    {
+        proposalIds.InsertRange(0, requestIds);
+        proposals.InsertRange(0, requestIds.Select(id => new ProposedEntry(EntryKind.Normal, pending.CommandOf(id))));
         proposalsArrived = true;
     }
 }

@@ -217,6 +217,7 @@ public sealed partial class Replica
         this.state = state;
         restoring = null;
         MarkProposalsUndecidable();
+        RetryLocked();
         raft.Applied(state.Applied);
         retention.EngineFlushed(state.Applied);
         LeaveIfRemoved();
@@ -348,10 +349,12 @@ public sealed partial class Replica
                 CompleteRequest(result);
         }
         RetryLostProposals(entries[^1].Term);
+        RetryLocked();
         raft.Applied(entries[^1].Index);
         publish = true;
         if (IsLeader)
             UpdateLeaseClock(results);
+        ProposeSlice();
         UpdateIntegrityState();
     }
 
@@ -407,7 +410,7 @@ public sealed partial class Replica
             tokens.Add(token);
         if (result.Response is LeaseGrantResponse or LeaseRevokeResponse)
             leaseResponses.Add(result.Response);
-        if (result.RequestId != 0 && pending.Remove(result.RequestId))
+        if (result.RequestId != 0 && !KeepsWaiting(result) && pending.Remove(result.RequestId))
             replies.Add(new(result.RequestId, result.Error, result));
     }
 

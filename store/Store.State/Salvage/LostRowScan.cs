@@ -11,8 +11,8 @@ namespace Store.State;
 /// <item>The saved key index identifies the latest row of every key at the time the index was saved.</item>
 /// <item>Each row records the total number of bytes that had been overwritten or deleted before the row was written.
 /// The increase in that total across a gap is an upper bound for the size of any key that was overwritten or deleted in
-/// the gap. The increase is zero if the missing rows only created keys. Tenants' keys are not part of the total, so
-/// this evidence is not used in a cluster with tenants.</item>
+/// the gap. The increase is zero if the missing rows only created keys. Tenants' keys and sliced revisions are not
+/// part of the total, so this evidence is not used in a cluster that has had either.</item>
 /// </list>
 /// </summary>
 sealed class LostRowScan
@@ -29,8 +29,8 @@ sealed class LostRowScan
     /// <inheritdoc cref="Compactor.DeletedUpTo"/>
     readonly long deletedUpTo = -1;
 
-    /// <summary>Whether the cluster has had tenants, or the rows that would show it are lost.</summary>
-    readonly bool mayHaveTenants;
+    /// <summary>Whether the superseded total may omit changes.</summary>
+    readonly bool isTotalPartial;
 
     public LostRowScan(SalvageCheckpoint checkpoint)
     {
@@ -40,9 +40,13 @@ sealed class LostRowScan
         if (progress.Value is not null)
             (reached, deletedUpTo) = Compactor.DecodeProgress(progress.Value);
         Metadata = checkpoint.LostMetadata();
-        mayHaveTenants =
+        isTotalPartial =
             Metadata.HasFlag(LostMetadata.Authentication)
-            || checkpoint.Meta().Any(row => row.Key.SequenceEqual(MetaKeys.TenantCatalog));
+            || checkpoint
+                .Meta()
+                .Any(row =>
+                    row.Key.SequenceEqual(MetaKeys.TenantCatalog) || row.Key.SequenceEqual(MetaKeys.SlicedHistory)
+                );
         var keys = FindGaps();
         if (gaps.Count == 0)
             return;
@@ -115,7 +119,7 @@ sealed class LostRowScan
             Math.Min(before.Main.Value + 1, last),
             last,
             before,
-            mayHaveTenants ? long.MaxValue : supersededBytes
+            isTotalPartial ? long.MaxValue : supersededBytes
         );
         if (gaps is [.., var former] && former.Last + 1 >= before.Main.Value)
             gaps[^1] = gap with { First = former.First, Superseded = Math.Max(former.Superseded, gap.Superseded) };

@@ -12,15 +12,11 @@ namespace Store.State;
 /// </summary>
 sealed class SalvageReplay(StateMachine state, LostRowScan scan)
 {
-    internal static readonly Comparer<ByteString> KeyOrder = Comparer<ByteString>.Create(
-        static (a, b) => a.Span.SequenceCompareTo(b.Span)
-    );
-
     public StateMachine State { get; set; } = state;
 
     public bool IsExact { get; set; } = scan.IsExact;
 
-    public SortedSet<ByteString> Unverified { get; } = new(scan.Unverified, KeyOrder);
+    public SortedSet<ByteString> Unverified { get; } = new(scan.Unverified, KeySpan.KeyOrder);
 
     public void Apply(Entry entry)
     {
@@ -31,8 +27,11 @@ sealed class SalvageReplay(StateMachine state, LostRowScan scan)
         if (IsExact && scan.IsIntact)
             return;
         var writes = WritesOf(entry);
-        if (writes.Ranges.Count == 0)
+        if (writes.Ranges.Count == 0 || (IsExact && error == StoreError.KeysLocked))
             return;
+        // An inexact state might originally have locked other keys, so the command is not left incomplete.
+        if (!IsExact)
+            State.FinishSlices();
         // The replay treats the history before any lost rows as compacted. A command that fails with Compacted may
         // therefore have succeeded originally.
         IsExact &= error != StoreError.Compacted && !writes.Compares.Exists(ReadsLostValue);

@@ -41,11 +41,12 @@ public sealed class StateSalvage
         replay = new(rows.Load(scan), scan);
         (Index, Term) = (scan.Checkpoint.Index, new(scan.Checkpoint.Metadata.Term));
         Replay();
+        replay.State.FinishSlices();
         lostKeys = [.. scan.LostChanges.Keys.Where(HasLostValue)];
         Losses = new(
             lostEntries,
             lostRevisions,
-            [.. lostKeys.Order(SalvageReplay.KeyOrder)],
+            [.. lostKeys.Order(KeySpan.KeyOrder)],
             [.. replay.Unverified.Where(key => !lostKeys.Contains(key))],
             scan.Metadata
         );
@@ -150,6 +151,7 @@ public sealed class StateSalvage
 
     void AppendNewerRows()
     {
+        replay.State.FinishSlices();
         var before = View;
         replay.State = rows.Append(NewerRows());
         var all = new LostRowScan(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));

@@ -107,6 +107,8 @@ public sealed partial class EventLog : IEventHistory
     /// <summary>The latest compaction revision, which determines what <see cref="Read"/> can return.</summary>
     public Revision Compacted => published.InUse.Latest.Compacted;
 
+    public IncompleteRevision? Incomplete => published.InUse.Latest.Incomplete;
+
     public Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         new(published.InUse.Latest.CompactionPoints.HighestIn(key, rangeEnd));
 

@@ -11,6 +11,9 @@ public interface IEventHistory
     /// </summary>
     Revision Compacted { get; }
 
+    /// <summary>The revision of which <see cref="Read"/> still returns only a part, or <c>null</c>.</summary>
+    IncompleteRevision? Incomplete => null;
+
     /// <summary>
     /// Returns the compaction point of a range in etcd API form. With tenants, it can exceed <see cref="Compacted"/>,
     /// and <see cref="Read"/> may omit the range's earlier changes unless they are in memory.

@@ -19,6 +19,7 @@ public sealed class WatchHub(Revision published)
     readonly List<WatchStream> streams = [];
     readonly List<WatchStream> waiting = [];
     readonly List<List<WatchStream>> matched = [];
+    Revision? incomplete;
 
     /// <summary>The latest revision of which the streams have been notified.</summary>
     public Revision Published { get; private set; } = published;
@@ -41,6 +42,7 @@ public sealed class WatchHub(Revision published)
     {
         if (to < Published)
             RollBack(to);
+        WakeIfCompleted(history.Incomplete?.Revision);
         if (to == Published)
             return;
         var from = Published.Next;
@@ -49,6 +51,17 @@ public sealed class WatchHub(Revision published)
             NotifyStreams(from, to, history);
         if (waiting.Count > 0)
             WakeWaiting();
+    }
+
+    /// <summary>
+    /// Wakes all streams when a sliced revision is complete, because some may have stopped before it.
+    /// </summary>
+    void WakeIfCompleted(Revision? latest)
+    {
+        if (incomplete is not null && incomplete != latest)
+            foreach (var stream in streams)
+                stream.Wake();
+        incomplete = latest;
     }
 
     void RollBack(Revision at)

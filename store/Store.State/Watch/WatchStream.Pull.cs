@@ -17,6 +17,7 @@ public sealed partial class WatchStream
     readonly List<WatcherGroup> touched = [];
     long maxPullBytes;
     long matchBytes;
+    IncompleteRevision? incomplete;
 
     /// <summary>
     /// The total size, in bytes, of the previous values that the current <see cref="Pull"/> call has read from the
@@ -69,15 +70,37 @@ public sealed partial class WatchStream
     {
         (maxPullBytes, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (maxBytes, 0, 0, 0, 0);
         PullControlReplies(replies);
-        if (next <= position)
+        // Read this once and before any events. A revision that was already published cannot become incomplete.
+        incomplete = history.Incomplete;
+        if (CanPullLive)
             PullLive(history, replies);
         if (catchingUp.Count > 0)
             PullHistorical(history, replies);
         RespondToProgressRequests(replies);
         if (progressDue)
             NotifyProgress(replies);
-        return next <= position || catchingUp.Count > 0;
+        return CanPullLive || (catchingUp.Count > 0 && !IsHeld(catchingUp.Min(watcher => watcher.Next), true));
     }
+
+    bool CanPullLive => next <= position && !IsHeld(next, forCatchingUp: false);
+
+    bool IsHeld(Revision from, bool forCatchingUp) => from <= position && from > LastDeliverable(from, forCatchingUp);
+
+    /// <summary>
+    /// Returns the last revision that a batch may contain. A batch stops before an incomplete revision that one of its
+    /// watchers may need, because the events of a revision are delivered together.
+    /// </summary>
+    Revision LastDeliverable(Revision from, bool forCatchingUp) =>
+        incomplete is { } sliced
+        && from <= sliced.Revision
+        && sliced.Revision <= position
+        && watchers.Values.Any(watcher =>
+            watcher.CatchingUp == forCatchingUp
+            && watcher.Next <= sliced.Revision
+            && sliced.Keys.Overlaps(new KeyRange(watcher.Group.Range.Key, watcher.Group.Range.RangeEnd))
+        )
+            ? new(sliced.Revision.Value - 1)
+            : position;
 
     /// <summary>Appends the responses to create and cancel requests, without reading any events.</summary>
     public void PullControlReplies(List<WatchReply> replies)
@@ -114,7 +137,7 @@ public sealed partial class WatchStream
             return;
         reportedRevision = Max(reportedRevision, position);
         var from = catchingUp.Min(watcher => watcher.Next);
-        if (from <= position)
+        if (from <= LastDeliverable(from, forCatchingUp: true))
         {
             // The result is null if a compaction has just occurred. The next pull cancels the affected watchers.
             if (ReadBatch(history, from, true, replies) is not { } last)
@@ -140,7 +163,7 @@ public sealed partial class WatchStream
     /// </summary>
     Revision? ReadBatch(IEventHistory history, Revision from, bool forCatchingUp, List<WatchReply> replies)
     {
-        var last = new Revision(Math.Min(position.Value, from.Value + limits.MaxBatchRevisions - 1));
+        var last = Min(LastDeliverable(from, forCatchingUp), new(from.Value + limits.MaxBatchRevisions - 1));
         if (history.Read(from, last) is not { } changes)
             return null;
         // The read has pinned the rows on disk, so this check detects any tenant whose rows were deleted before that.

@@ -123,9 +123,11 @@ sealed class ReplicaTrio
     }
 
     /// <summary>Executes the effects of all members until none remain.</summary>
-    public void Settle()
+    public void Settle() => SettleUntil(static () => false);
+
+    public void SettleUntil(Func<bool> isDone)
     {
-        while (Ids.FirstOrDefault(id => replicas[id].HasEffects) is { IsNone: false } id)
+        while (!isDone() && Ids.FirstOrDefault(id => replicas[id].HasEffects) is { IsNone: false } id)
             ExecuteEffects(replicas[id], replicas[id].TakeEffects());
     }
 

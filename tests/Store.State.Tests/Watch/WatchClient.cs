@@ -10,16 +10,19 @@ namespace Store.State.Tests;
 sealed class WatchClient
 {
     readonly WatchHub hub;
-    readonly ModelHistory history;
+    readonly IEventHistory history;
     readonly WatchStream stream;
     readonly List<Action<WatchStream>> requests = [];
     bool more;
 
-    public WatchClient(WatchHub hub, ModelHistory history, WatchLimits? limits = null)
+    public WatchClient(WatchHub hub, IEventHistory history, WatchLimits? limits = null)
     {
         (this.hub, this.history) = (hub, history);
         stream = new(hub, limits ?? WatchLimits.Default, () => Wakes++);
     }
+
+    /// <summary>Whether the stream skips revisions that did not change its keys.</summary>
+    public bool Skips { get; init; }
 
     public int Wakes { get; private set; }
 
@@ -52,6 +55,8 @@ sealed class WatchClient
             request(stream);
         requests.Clear();
         stream.Advance();
+        if (Skips)
+            stream.SkipUnchanged(history);
         more = stream.Pull(history, responses);
         Received.AddRange(responses);
         return responses;

@@ -31,6 +31,7 @@ sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
                     Key = from,
                     RangeEnd = ByteString.CopyFrom(0),
                     Limit = PageSize,
+                    Revision = view.CompleteRevision.Value,
                 }
             );
             foreach (var row in page.KeyValues)

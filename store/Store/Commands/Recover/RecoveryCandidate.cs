@@ -70,7 +70,8 @@ sealed record RecoveryCandidate(
                     $"{directory.Path}: the member has never received cluster data; use another member's directory"
                 );
             var start = BootRule.Decide(log, state.Applied, state.AppliedTerm, state.Config, directory.Installed).Start;
-            state.Apply(start.Entries, static _ => false);
+            // Each call stops after a slice.
+            while (state.Apply(start.Entries, static _ => false).Count > 0) { }
             var cluster = state.View.Cluster;
             if (!cluster.Members.ContainsKey(identity.Member))
                 throw new StorageException(

@@ -1,0 +1,114 @@
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+
+namespace Store.State;
+
+/// <summary>
+/// Runs the operations of a command whose deletions are left to slices. Each deletion only counts its keys, in O(log n)
+/// time, and reserves their sub revisions. The resulting rows and responses are the same as without slices.
+/// </summary>
+/// <param name="puts">
+/// The puts of the transaction. etcd's validation lets a put overlap a deletion that has no upper bound. Such a key is
+/// deleted immediately, so that its changes stay in order.
+/// </param>
+sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerable<PutRequest> puts) : ITxnOperations
+{
+    readonly KeySpan[] putKeys = [.. puts.Select(put => KeySpan.Of(put.Key, ByteString.Empty)).Distinct()];
+    readonly List<KeySpan> deferred = [];
+
+    /// <summary>
+    /// The previous values of each deletion in key order, split into the parts that are filled separately.
+    /// </summary>
+    readonly List<(DeleteRangeResponse Whole, DeleteRangeResponse Part)> parts = [];
+
+    /// <summary>The disjoint ranges that the slices must delete, in order.</summary>
+    public List<SlicedRange> Ranges { get; } = [];
+
+    /// <summary>For each of the <see cref="Ranges"/>, the receiver of its previous values, if requested.</summary>
+    public List<DeleteRangeResponse?> Receivers { get; } = [];
+
+    /// <summary>
+    /// Returns an upper bound on the number of keys that the range deletions of a transaction delete.
+    /// </summary>
+    public static long Count(RangeReader reader, TxnRequest txn) =>
+        txn
+            .Success.Concat(txn.Failure)
+            .Sum(operation =>
+                operation.RequestTxn is { } nested ? Count(reader, nested)
+                : operation.RequestDeleteRange is { } delete ? Count(reader, delete)
+                : 0
+            );
+
+    public static long Count(RangeReader reader, DeleteRangeRequest delete) =>
+        delete.RangeEnd.IsEmpty
+            ? 0
+            : IndexReader.Count(reader.Root, new(delete.Key.Span, delete.RangeEnd.Span), reader.Current);
+
+    public PutResponse Put(PutRequest request) => writer.Put(request);
+
+    public RangeResponse Range(RangeRequest request) =>
+        writer.Range(request, request.Revision > 0 ? store.Reader : WithoutDeferredKeys(store.Reader));
+
+    public DeleteRangeResponse DeleteRange(DeleteRangeRequest request)
+    {
+        var response = new DeleteRangeResponse();
+        KeySpan? rest = KeySpan.Of(request.Key, request.RangeEnd);
+        foreach (var hole in putKeys.Concat(deferred).OrderBy(span => span.From, KeySpan.KeyOrder).ToList())
+        {
+            if (rest is not { } span || !span.Overlaps(hole.Range))
+                continue;
+            Defer(span with { To = hole.From }, request.PrevKv, response);
+            if (putKeys.Contains(hole))
+                Add(response, writer.DeleteRange(new() { Key = hole.From, PrevKv = request.PrevKv }));
+            rest = hole.To is { } end ? span with { From = end } : null;
+        }
+        if (rest is { } last)
+            Defer(last, request.PrevKv, response);
+        response.Header = Responses.Header(store.Reader.Current);
+        return response;
+    }
+
+    /// <summary>Adds the previous values to the responses after the last slice.</summary>
+    public void CompleteResponses()
+    {
+        foreach (var (whole, part) in parts)
+            whole.PrevKvs.AddRange(part.PrevKvs);
+    }
+
+    void Defer(KeySpan span, bool withPrevious, DeleteRangeResponse response)
+    {
+        // As a range end, a single zero byte would mean that there is no upper bound.
+        if (span.To is { } end && KeySpan.KeyOrder.Compare(span.From, end) >= 0)
+            return;
+        var part = new DeleteRangeResponse
+        {
+            Deleted = IndexReader.Count(store.Reader.Root, span.Range, store.Reader.Current),
+        };
+        if (part.Deleted == 0)
+            return;
+        Ranges.Add(
+            new()
+            {
+                Key = span.From,
+                RangeEnd = span.RangeEnd,
+                NextSub = store.Reserve((int)part.Deleted),
+            }
+        );
+        Receivers.Add(withPrevious ? part : null);
+        deferred.Add(span);
+        Add(response, part);
+    }
+
+    void Add(DeleteRangeResponse whole, DeleteRangeResponse part)
+    {
+        whole.Deleted += part.Deleted;
+        parts.Add((whole, part));
+    }
+
+    RangeReader WithoutDeferredKeys(RangeReader reader) =>
+        reader with
+        {
+            Root = deferred.Aggregate(reader.Root, (root, span) => IndexReader.Without(root, span.Range)),
+        };
+}

@@ -1,0 +1,99 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Xunit;
+
+namespace Store.State.Tests;
+
+public sealed class SlicedProposalTests
+{
+    const int Keys = 40;
+    const ulong Deletion = 100,
+        SameKey = 101,
+        OtherKey = 102;
+
+    readonly ReplicaTrio trio = new();
+    int slicesDelivered;
+
+    public SlicedProposalTests()
+    {
+        for (var i = 0; i < Keys; i++)
+            trio.Leader.Propose(ReplicaTrio.Put((ulong)i + 1, $"a{i:D2}"));
+        trio.Settle();
+    }
+
+    [Fact]
+    public void Only_a_write_to_a_key_that_is_still_to_be_deleted_waits()
+    {
+        ProposeAll(trio.Follower);
+        trio.Settle();
+
+        Assert.True(trio.ReplyTo(OtherKey).Result!.Index < trio.ReplyTo(Deletion).Result!.Index);
+        Assert.True(trio.ReplyTo(SameKey).Result!.Index > trio.ReplyTo(Deletion).Result!.Index);
+        AssertAppliedOnce();
+    }
+
+    [Fact]
+    public void A_new_leader_continues_the_slices_and_no_request_is_applied_twice()
+    {
+        var (leader, proposer) = (trio.Leader, trio.Follower);
+        trio.TransformMessage = message =>
+        {
+            if (message is Message.AppendEntries { Entries.Count: > 0 } && ++slicesDelivered == 10)
+                trio.Cut(leader);
+            return message;
+        };
+        ProposeAll(proposer);
+        trio.Settle();
+        Assert.True(proposer.State.IsSlicing);
+
+        trio.Tick(40);
+
+        AssertAppliedOnce();
+    }
+
+    [Fact]
+    public void A_request_does_not_time_out_while_its_slices_make_progress()
+    {
+        var leader = trio.Leader;
+        var ticksPerSlice = (int)(ReplicaTrio.Options(trio.Ids[0]).RequestTimeoutTicks / 10);
+        leader.Propose(Delete());
+        while (!trio.HasReply(Deletion))
+        {
+            var applied = leader.State.Applied;
+            trio.SettleUntil(() => leader.State.Applied > applied);
+            for (var i = 0; i < ticksPerSlice; i++)
+                leader.Tick();
+        }
+
+        Assert.Equal(StoreError.None, trio.ReplyTo(Deletion).Error);
+    }
+
+    static Command Delete() =>
+        new()
+        {
+            RequestId = Deletion,
+            SliceKeys = 2,
+            DeleteRange = new()
+            {
+                Key = Machine.Text("a"),
+                RangeEnd = Machine.Text("b"),
+                PrevKv = true,
+            },
+        };
+
+    static void ProposeAll(Replica proposer)
+    {
+        proposer.Propose(Delete());
+        proposer.Propose(ReplicaTrio.Put(SameKey, $"a{Keys - 1}"));
+        proposer.Propose(ReplicaTrio.Put(OtherKey, "b"));
+    }
+
+    void AssertAppliedOnce()
+    {
+        var deleted = (DeleteRangeResponse)trio.ReplyTo(Deletion).Result!.Response!;
+        Assert.Equal((Keys, Keys, Keys + 2), (deleted.Deleted, deleted.PrevKvs.Count, deleted.Header.Revision));
+        Assert.Equal(StoreError.None, trio.ReplyTo(SameKey).Error);
+        Assert.Equal((Keys + 4, 2), (trio.Leader.State.View.Revision.Value, trio.Leader.State.View.KeyCount));
+    }
+}
