@@ -263,12 +263,13 @@ public sealed class StoreNode : IAsyncDisposable
         Loop.Start();
         var disks = CreateDiskMonitor();
         background = Task.WhenAll(
+            StopOnFailureAsync(Loop.MonitorAsync(stopping.Token)),
             StopOnFailureAsync(PublishAttributesAsync()),
             StopOnFailureAsync(CreateScrubber().RunAsync()),
             StopOnFailureAsync(
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
-            StopOnFailureAsync(Task.Run(() => disks.RunAsync(stopping.Token), CancellationToken.None)),
+            StopOnFailureAsync(disks.RunAsync(stopping.Token)),
             StopOnFailureAsync(CreateTrimmer(disks).RunAsync(stopping.Token)),
             StopOnFailureAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
@@ -281,7 +282,7 @@ public sealed class StoreNode : IAsyncDisposable
     HistoryTrimmer CreateTrimmer(DiskMonitor disks) => new(options, Loop, () => disks.FreeBytes, time, logger);
 
     DiskMonitor CreateDiskMonitor() =>
-        new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, time, logger);
+        new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, logger);
 
     /// <summary>Stops the member if a background task fails. Cancellation during shutdown is not a failure.</summary>
     async Task StopOnFailureAsync(Task work)

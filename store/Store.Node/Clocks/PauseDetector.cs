@@ -1,11 +1,12 @@
 namespace Store.Node.Clocks;
 
 /// <summary>
-/// Detects periods in which the process received no CPU time, by measuring how late timer callbacks run. Such pauses
+/// Detects periods in which the process received no CPU time, by measuring how late periodic checks run. Such pauses
 /// occur when the process is suspended, when it is throttled by its CPU limit, or when the machine is overloaded. The
 /// slow request log would otherwise attribute that time to the disk or to another member.
 /// </summary>
-sealed class PauseDetector : IDisposable
+/// <param name="interval">The time between two calls of <see cref="Check"/>.</param>
+sealed class PauseDetector(TimeProvider time, TimeSpan interval)
 {
     /// <summary>
     /// The minimum delay that counts as a pause. It excludes garbage collections and short bursts of load from other
@@ -19,23 +20,14 @@ sealed class PauseDetector : IDisposable
     /// </summary>
     static readonly TimeSpan PauseRetention = TimeSpan.FromSeconds(5);
 
-    readonly TimeProvider time;
-    readonly TimeSpan interval;
-    readonly ITimer timer;
     readonly Lock gate = new();
-    long lastCheck;
+    long lastCheck = time.GetTimestamp();
     TimeInterval last = TimeInterval.None;
-
-    public PauseDetector(TimeProvider time, TimeSpan interval)
-    {
-        (this.time, this.interval, lastCheck) = (time, interval, time.GetTimestamp());
-        timer = time.CreateTimer(_ => Check(), null, interval, interval);
-    }
 
     /// <summary>
     /// The most recent pause. If a longer pause occurred within <see cref="PauseRetention"/> before it, the longer
     /// pause is returned instead. Reading the property checks for a pause immediately instead of waiting for the next
-    /// timer callback.
+    /// periodic check.
     /// </summary>
     public TimeInterval Last
     {
@@ -46,7 +38,7 @@ sealed class PauseDetector : IDisposable
         }
     }
 
-    void Check()
+    public void Check()
     {
         lock (gate)
         {
@@ -59,6 +51,4 @@ sealed class PauseDetector : IDisposable
                 last = new(started, now);
         }
     }
-
-    public void Dispose() => timer.Dispose();
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Node.Clocks;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Raft;
@@ -20,13 +21,16 @@ sealed class DiskMonitor(
     Func<bool> isEngineBusy,
     Func<StoreSize> size,
     Action defragment,
-    TimeProvider time,
     ILogger logger
 )
 {
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    bool isLow;
+    /// <summary>
+    /// If disk space was low before the restart, it is still considered low until free space reaches the upper
+    /// threshold.
+    /// </summary>
+    bool isLow = loop.View.Cluster.Disks.ContainsKey(loop.Status.Id);
 
     /// <summary>The last history floors for which disk space was reclaimed since disk space became low.</summary>
     RevisionMap? reclaimed;
@@ -38,21 +42,19 @@ sealed class DiskMonitor(
     /// <summary>The free space on the fullest file system, excluding the reserve, in bytes.</summary>
     public long FreeBytes { get; private set; } = long.MaxValue;
 
-    public async Task RunAsync(CancellationToken stopping)
+    public Task RunAsync(CancellationToken stopping) =>
+        PollingThread.RunAsync("disk monitor", () => Poll(stopping), stopping);
+
+    TimeSpan Poll(CancellationToken stopping)
     {
-        // If disk space was low before the restart, it is still considered low until free space reaches the upper
-        // threshold.
-        isLow = loop.View.Cluster.Disks.ContainsKey(loop.Status.Id);
-        for (; ; await Task.Delay(Interval, time, stopping))
-        {
-            Measure();
-            if (isLow)
-                await ReclaimAsync(stopping);
-            else
-                compactedBefore = loop.View.HistoryFloors;
-            if (loop.HasLeader && NextReport() is { } report)
-                await loop.ProposeAsync(new() { DiskSpace = report }).WaitAsync(stopping);
-        }
+        Measure();
+        if (isLow)
+            ReclaimAsync(stopping).GetAwaiter().GetResult();
+        else
+            compactedBefore = loop.View.HistoryFloors;
+        if (loop.HasLeader && NextReport() is { } report)
+            loop.ProposeAsync(new() { DiskSpace = report }).Wait(stopping);
+        return Interval;
     }
 
     DiskSpace? NextReport() =>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Node.Clocks;
 using Store.Node.Configuration;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
@@ -21,6 +22,7 @@ sealed class HistoryTrimmer(
 )
 {
     static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    static readonly TimeSpan FollowerTick = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(10);
     static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(10);
@@ -35,17 +37,17 @@ sealed class HistoryTrimmer(
     /// <summary>The state that last needed no trim. Keeping its view would keep a replaced state in memory.</summary>
     (LogIndex Applied, bool IsCompacting)? relieved;
 
-    public async Task RunAsync(CancellationToken stopping)
+    public Task RunAsync(CancellationToken stopping) =>
+        PollingThread.RunAsync("history trimmer", () => Poll(stopping), stopping);
+
+    TimeSpan Poll(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Tick, time);
-        while (await timer.WaitForNextTickAsync(stopping))
-        {
-            if (!loop.IsLeader || Next(loop.View) is not { } trim)
-                continue;
-            var reply = await loop.ProposeAsync(new() { Trim = trim }).WaitAsync(stopping);
-            if (reply.Error != StoreError.None)
-                await Task.Delay(RetryDelay, time, stopping);
-        }
+        if (!loop.IsLeader)
+            return FollowerTick;
+        if (Next(loop.View) is not { } trim)
+            return Tick;
+        var reply = loop.ProposeAsync(new() { Trim = trim }).WaitAsync(stopping).GetAwaiter().GetResult();
+        return reply.Error == StoreError.None ? Tick : RetryDelay;
     }
 
     TrimHistory? Next(StateView view)

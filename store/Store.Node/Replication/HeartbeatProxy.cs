@@ -8,37 +8,25 @@ namespace Store.Node.Replication;
 /// these heartbeats, members that apply the entry faster would elect a new leader. That would not help, because every
 /// leader has to apply the same entry.
 /// </summary>
-sealed class HeartbeatProxy : IDisposable
+/// <param name="interval">The heartbeat interval, at which <see cref="Check"/> is called.</param>
+/// <param name="status">Returns the Raft status as of the last iteration of the replica loop.</param>
+sealed class HeartbeatProxy(
+    TimeProvider time,
+    TimeSpan interval,
+    Func<RaftStatus> status,
+    Action<IReadOnlyList<Message>> send
+)
 {
     /// <summary>The time after which a busy replica thread is considered stuck and heartbeats stop.</summary>
     static readonly TimeSpan MaxBusyTime = TimeSpan.FromSeconds(10);
 
-    readonly TimeProvider time;
-    readonly TimeSpan interval;
-    readonly Func<RaftStatus> status;
-    readonly Action<IReadOnlyList<Message>> send;
-    readonly ITimer timer;
     long busySince;
-
-    /// <summary>Starts the heartbeat timer.</summary>
-    /// <param name="status">Returns the Raft status as of the last iteration of the replica loop.</param>
-    /// <param name="send">Sends messages. It is called on a thread pool thread.</param>
-    public HeartbeatProxy(
-        TimeProvider time,
-        TimeSpan interval,
-        Func<RaftStatus> status,
-        Action<IReadOnlyList<Message>> send
-    )
-    {
-        (this.time, this.interval, this.status, this.send) = (time, interval, status, send);
-        timer = time.CreateTimer(_ => OnTimer(), null, interval, interval);
-    }
 
     public void Begin() => Volatile.Write(ref busySince, Math.Max(1, time.GetTimestamp()));
 
     public void End() => Volatile.Write(ref busySince, 0);
 
-    void OnTimer()
+    public void Check()
     {
         var since = Volatile.Read(ref busySince);
         if (since == 0)
@@ -47,6 +35,4 @@ sealed class HeartbeatProxy : IDisposable
         if (busy >= interval && busy < MaxBusyTime)
             send(status().KeepAlives());
     }
-
-    public void Dispose() => timer.Dispose();
 }

@@ -3,10 +3,13 @@ namespace Store.Node.Replication;
 /// <summary>
 /// Measures how long the replica loop has made no progress. The loop makes progress when it completes an iteration or
 /// uses CPU time. CPU time distinguishes a thread that is applying a large entry from a thread that is blocked on a
-/// disk or a lock. Time is measured by counting timer callbacks, so a pause of the whole process does not count as a
-/// stall.
+/// disk or a lock. Time is measured by counting checks, so a pause of the whole process does not count as a stall.
 /// </summary>
-sealed class LoopWatchdog : IDisposable
+/// <param name="interval">
+/// The time between two calls of <see cref="Check"/>, and the longest that an idle loop waits between two iterations.
+/// </param>
+/// <param name="cpuTime">Returns the CPU time of the replica thread.</param>
+sealed class LoopWatchdog(TimeSpan interval, Func<TimeSpan> cpuTime)
 {
     /// <summary>
     /// The minimum CPU time that counts as progress. A blocked thread that wakes up briefly and blocks again stays
@@ -20,24 +23,12 @@ sealed class LoopWatchdog : IDisposable
     /// </summary>
     internal static readonly TimeSpan MaxIterationTime = TimeSpan.FromMinutes(5);
 
-    readonly TimeSpan interval;
-    readonly Func<TimeSpan> cpuTime;
-    readonly ITimer timer;
     readonly Lock gate = new();
     long iterations;
     long lastIterations;
     TimeSpan inIteration;
     TimeSpan lastCpuTime;
     TimeSpan stalled;
-
-    /// <summary>Starts the watchdog timer.</summary>
-    /// <param name="interval">The maximum time that an idle loop waits between two iterations.</param>
-    /// <param name="cpuTime">Returns the CPU time of the replica thread.</param>
-    public LoopWatchdog(TimeProvider time, TimeSpan interval, Func<TimeSpan> cpuTime)
-    {
-        (this.interval, this.cpuTime) = (interval, cpuTime);
-        timer = time.CreateTimer(_ => Check(), null, interval, interval);
-    }
 
     public TimeSpan Stalled
     {
@@ -51,7 +42,7 @@ sealed class LoopWatchdog : IDisposable
     /// <summary>Records a completed iteration. Must be called only on the replica thread.</summary>
     public void IterationCompleted() => Volatile.Write(ref iterations, iterations + 1);
 
-    void Check()
+    public void Check()
     {
         lock (gate)
         {
@@ -66,6 +57,4 @@ sealed class LoopWatchdog : IDisposable
                 stalled += interval;
         }
     }
-
-    public void Dispose() => timer.Dispose();
 }

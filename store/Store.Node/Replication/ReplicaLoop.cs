@@ -91,7 +91,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         status = replica.Status;
         lastRequestId = FirstRequestId(status.Id);
         leadership = new(status.Term, status.Leader);
-        watchdog = new(time, options.HeartbeatInterval, cpu.Read);
+        watchdog = new(options.HeartbeatInterval, cpu.Read);
         heartbeatProxy = new(time, options.HeartbeatInterval, () => status, SendUnlessBlocked);
         pauses = new(time, options.HeartbeatInterval);
         thread = new(Run) { Name = "replica", IsBackground = true };
@@ -140,6 +140,20 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         PublishCondition();
         thread.Start();
     }
+
+    /// <summary>Watches the replica thread from another thread until the token is canceled.</summary>
+    internal Task MonitorAsync(CancellationToken cancellationToken) =>
+        PollingThread.RunAsync(
+            "replica monitor",
+            () =>
+            {
+                pauses.Check();
+                watchdog.Check();
+                heartbeatProxy.Check();
+                return options.HeartbeatInterval;
+            },
+            cancellationToken
+        );
 
     public Task<Reply> ProposeAsync(Command command, IProposalTimings? timings = null)
     {
@@ -210,9 +224,6 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         inbox.Post(_ => { });
         if (thread.IsAlive && Environment.CurrentManagedThreadId != thread.ManagedThreadId)
             thread.Join();
-        heartbeatProxy.Dispose();
-        watchdog.Dispose();
-        pauses.Dispose();
         FailPendingRequests();
     }
 

@@ -121,13 +121,14 @@ public sealed class RequestStepTests
     }
 
     [Fact]
-    public void Late_timers_reveal_a_process_pause()
+    public void Late_checks_reveal_a_process_pause()
     {
         var time = new FakeTimeProvider();
-        using var detector = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
+        var detector = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
         time.Advance(TimeSpan.FromMilliseconds(100));
+        detector.Check();
         Assert.Equal(TimeInterval.None, detector.Last);
-        // Simulate the state after SIGCONT, when the clock has advanced but the timer has not fired yet.
+        // Simulate the state after SIGCONT, when the clock has advanced but the next check has not run yet.
         time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1_400);
         var gap = detector.Last;
         Assert.Equal(TimeSpan.FromMilliseconds(1_300), time.GetElapsedTime(gap.Start, gap.End));

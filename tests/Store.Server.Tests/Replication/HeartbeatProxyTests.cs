@@ -15,7 +15,8 @@ public sealed class HeartbeatProxyTests
     [Fact]
     public void The_proxy_sends_heartbeats_for_a_leader_that_is_busy_for_longer_than_the_interval()
     {
-        using var proxy = CreateProxy(RaftRole.Leader);
+        var proxy = CreateProxy(RaftRole.Leader);
+        using var timer = time.CreateTimer(_ => proxy.Check(), null, Interval, Interval);
         time.Advance(5 * Interval);
         Assert.Empty(sent);
 
@@ -33,7 +34,8 @@ public sealed class HeartbeatProxyTests
     [Fact]
     public void The_proxy_sends_heartbeat_replies_for_a_busy_follower_for_a_limited_time()
     {
-        using var proxy = CreateProxy(RaftRole.Follower);
+        var proxy = CreateProxy(RaftRole.Follower);
+        using var timer = time.CreateTimer(_ => proxy.Check(), null, Interval, Interval);
         proxy.Begin();
         time.Advance(3 * Interval);
         Assert.All(sent, message => Assert.Equal(new Message.HeartbeatReply(new(1), new(2), new(7), 0), message));

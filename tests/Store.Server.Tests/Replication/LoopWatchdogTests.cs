@@ -19,7 +19,8 @@ public sealed class LoopWatchdogTests
     public void A_long_iteration_that_uses_CPU_counts_as_progress_until_the_maximum_iteration_time()
     {
         var cpu = TimeSpan.Zero;
-        using var watchdog = new LoopWatchdog(time, Interval, () => cpu += Interval / 10);
+        var watchdog = new LoopWatchdog(Interval, () => cpu += Interval / 10);
+        using var timer = time.CreateTimer(_ => watchdog.Check(), null, Interval, Interval);
         time.Advance(LoopWatchdog.MaxIterationTime - Interval);
         Assert.Equal(TimeSpan.Zero, watchdog.Stalled);
         time.Advance(10 * Interval);
