@@ -152,6 +152,16 @@ public sealed class StoreNode : IAsyncDisposable
         NodeLog.DefragmentFinished(logger);
     }
 
+    /// <summary>
+    /// Starts to release what a burst of writes has left in memory: the memtables, the log entries that were waiting
+    /// for a flush, and old events.
+    /// </summary>
+    public void TrimMemory()
+    {
+        flusher.Request();
+        Loop.Post(static replica => replica.State.TrimEvents());
+    }
+
     void LogCompaction(Revision revision, TimeSpan took)
     {
         if (stopping.IsCancellationRequested)

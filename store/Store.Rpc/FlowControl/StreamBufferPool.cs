@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.ObjectPool;
 
 namespace Store.Rpc.FlowControl;
@@ -12,10 +13,19 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
     const int SmallBytes = 4 << 10;
     const int MaxPooledBytes = 128 << 10;
 
-    readonly DefaultObjectPool<Block> blocks;
-    readonly ArrayPool<byte> large;
+    readonly long retainedBytes;
+    DefaultObjectPool<Block> blocks;
+    ArrayPool<byte> large;
 
     public StreamBufferPool(long retainedBytes)
+    {
+        this.retainedBytes = retainedBytes;
+        Clear();
+    }
+
+    /// <summary>Drops the unused buffers. Buffers that are in use are pooled again when they are returned.</summary>
+    [MemberNotNull(nameof(blocks), nameof(large))]
+    public void Clear()
     {
         blocks = new(this, (int)Math.Max(1, retainedBytes / 2 / SmallBytes));
         large = ArrayPool<byte>.Create(MaxPooledBytes, (int)Math.Max(1, retainedBytes / 4 / MaxPooledBytes));

@@ -135,6 +135,12 @@ public sealed partial class StateMachine
     public long CachedBytes => store.CachedBytes;
 
     /// <summary>
+    /// Evicts all but the newest events from memory. Watchers read older events from the engine. This method is safe
+    /// only on the thread that calls <see cref="Apply"/>.
+    /// </summary>
+    public void TrimEvents() => published.Tail.Trim();
+
+    /// <summary>
     /// Returns the running hash immediately after the given entry was applied. Returns <c>null</c> if the entry has not
     /// been applied yet, is too old, or was applied before this member started.
     /// </summary>

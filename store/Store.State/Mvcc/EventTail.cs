@@ -6,7 +6,7 @@ namespace Store.State;
 /// contains that revision.
 /// </summary>
 /// <remarks>
-/// After a reader has loaded the array, the writer may grow the ring into a new array, clear the slot, or reuse the
+/// After a reader has loaded the array, the writer may copy the ring into a new array, clear the slot, or reuse the
 /// slot for a later revision. All three cases are safe. If the slot still contains the requested revision, its events
 /// are valid because they are immutable. Otherwise, the reader falls back to the engine.
 /// </remarks>
@@ -16,12 +16,18 @@ namespace Store.State;
 /// </param>
 sealed class EventTail(long maxBytes, long maxSlabBytes)
 {
-    const int MaxSlots = 1 << 17;
+    const int MinSlots = 1 << 10,
+        MaxSlots = 1 << 17;
+
+    /// <summary>
+    /// The size of the events that <see cref="Trim"/> keeps for watchers that are about to read them.
+    /// </summary>
+    const int TrimmedBytes = 128 << 10;
 
     /// <summary>The memory overhead of one event, in bytes.</summary>
     const int EventOverhead = 160;
 
-    TailBatch?[] slots = new TailBatch?[1024];
+    TailBatch?[] slots = new TailBatch?[MinSlots];
     readonly Queue<(int Bytes, long SlabBytesAllocated)> sizes = new();
     long first;
     long bytes;
@@ -85,6 +91,15 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
         return found;
     }
 
+    /// <summary>Evicts all but the newest events and shrinks the ring.</summary>
+    public void Trim()
+    {
+        while (sizes.Count > 1 && (bytes > TrimmedBytes || sizes.Count > MinSlots))
+            EvictOldest();
+        sizes.TrimExcess();
+        Resize(MinSlots);
+    }
+
     TailBatch? At(long revision)
     {
         var ring = slots;
@@ -108,14 +123,17 @@ sealed class EventTail(long maxBytes, long maxSlabBytes)
     void GrowOrEvict()
     {
         if (slots.Length == MaxSlots)
-        {
             EvictOldest();
-            return;
-        }
-        var larger = new TailBatch?[slots.Length * 2];
+        else
+            Resize(slots.Length * 2);
+    }
+
+    void Resize(int length)
+    {
+        var resized = new TailBatch?[length];
         for (var revision = first; revision < Next; revision++)
-            larger[revision & (larger.Length - 1)] = slots[revision & (slots.Length - 1)];
-        slots = larger;
+            resized[revision & (resized.Length - 1)] = slots[revision & (slots.Length - 1)];
+        slots = resized;
     }
 
     void EvictOldest()

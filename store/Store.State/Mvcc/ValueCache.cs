@@ -65,7 +65,11 @@ sealed class ValueCache
     {
         this.maxBytes = maxBytes;
         slabBytes = (int)Math.Min(MaxSlabBytes, maxBytes / MinSlabs);
-        chains = new RowLink[BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(maxBytes / BytesPerChain, 1, 1 << 24))];
+        // A page of the table becomes resident on first use. The table is pinned, because moving it would use them all.
+        chains = GC.AllocateArray<RowLink>(
+            (int)BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(maxBytes / BytesPerChain, 1, 1 << 24)),
+            pinned: true
+        );
         // Spare slots are needed because a new slab is allocated before an old one is evicted.
         slots = new RowSlab?[(maxBytes / Math.Max(1, slabBytes) + MinSlabs) * LargeRowDivisor];
         freeSlots = new(Enumerable.Range(1, slots.Length - 1));

@@ -25,7 +25,8 @@ namespace Store.Startup;
 /// Hosts a member's client-facing web servers: gRPC and HTTP/1.1 on the client ports, and health checks and metrics on
 /// the metrics ports.
 /// </summary>
-sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports) : IAsyncDisposable
+sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports, StreamBufferPool buffers)
+    : IAsyncDisposable
 {
     /// <summary>
     /// Starts the web servers. The metrics ports serve requests immediately. The client ports start serving after
@@ -70,7 +71,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         foreach (var port in ports.Metrics)
             port.Release();
         ports.Debug?.Release();
-        return new(applications, ports);
+        return new(applications, ports, flow.Memory.Blocks);
     }
 
     static WebApplicationBuilder NewBuilder(ILoggerProvider logging)
@@ -118,6 +119,9 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         application.Run(router.InvokeAsync);
         return application;
     }
+
+    /// <inheritdoc cref="StreamBufferPool.Clear"/>
+    public void TrimMemory() => buffers.Clear();
 
     /// <summary>Starts accepting connections on the client ports.</summary>
     public void Admit()

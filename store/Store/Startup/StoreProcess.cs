@@ -3,10 +3,12 @@ using System.Runtime;
 using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Debugging;
+using Store.Memory;
 using Store.Net.Certificates;
 using Store.Net.Listeners;
 using Store.Node;
 using Store.Node.Bootstrap;
+using Store.Node.Clocks;
 using Store.Node.Maintenance;
 using Store.Node.Replication;
 using Store.Node.Versioning;
@@ -114,17 +116,18 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         await ports.BindDebugAsync(options.DataDirectory, stopping);
         await using (var server = await ClientServer.StartAsync(options, ports, tls, node, audit, lines, stopping))
         {
-            using var compacting = new CancellationTokenSource();
+            using var serving = new CancellationTokenSource();
             var compactor = new AutoCompactor(
                 options,
                 node.Loop,
                 error => StatusMapping.ToStatus(error).Detail,
                 TimeProvider.System,
                 logger
-            ).RunAsync(compacting.Token);
+            ).RunAsync(serving.Token);
+            var trimmer = TrimWhenIdleAsync(node, server, serving.Token);
             var end = await ServeAsync(ports, node, server);
-            await compacting.CancelAsync();
-            await compactor;
+            await serving.CancelAsync();
+            await Task.WhenAll(compactor, trimmer);
             if (end is not null)
             {
                 lines.Flush();
@@ -149,6 +152,18 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
             options.AdvertiseClientUrls
         );
         return 0;
+    }
+
+    static Task TrimWhenIdleAsync(StoreNode node, ClientServer server, CancellationToken cancellationToken)
+    {
+        var trimmer = new IdleTrimmer(new ProcessMemory(), TrimBuffers, TimeProvider.System);
+        return PollingThread.RunAsync("idle trimmer", trimmer.Poll, cancellationToken);
+
+        void TrimBuffers()
+        {
+            node.TrimMemory();
+            server.TrimMemory();
+        }
     }
 
     /// <summary>

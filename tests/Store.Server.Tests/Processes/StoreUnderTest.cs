@@ -57,6 +57,8 @@ sealed partial class StoreUnderTest : IAsyncDisposable
 
     public static string Executable => Binaries.Store;
 
+    public int ProcessId => process.Id;
+
     public string DirectoryPath { get; }
 
     public int ClientPort { get; }

@@ -1,0 +1,45 @@
+using System.Globalization;
+using Google.Protobuf;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+public sealed class MemoryAfterBurstTests
+{
+    const long MiB = 1 << 20;
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_member_with_light_traffic_returns_the_memory_of_a_burst_and_keeps_its_history()
+    {
+        await using var store = await StoreUnderTest.StartAsync(Token, "--snapshot-catchup-entries=10");
+        using var channel = GrpcChannel.ForAddress(store.Url);
+        var kv = new KV.KVClient(channel);
+        var (key, value) = (ByteString.CopyFromUtf8("key"), ByteString.CopyFrom(new byte[32 << 10]));
+        var first = await kv.PutAsync(new() { Key = key, Value = value }, cancellationToken: Token);
+        var before = AnonymousBytes(store);
+        await Parallel.ForAsync(0, 800, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) =>
+            await kv.PutAsync(new() { Key = key, Value = value }, cancellationToken: Token)
+        );
+        Assert.InRange(AnonymousBytes(store) - before, 40 * MiB, long.MaxValue);
+
+        for (var polls = 0; AnonymousBytes(store) - before is > 10 * MiB and var growth; polls++)
+        {
+            Assert.True(polls < 240, $"{growth / MiB} MiB were not returned");
+            await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("lease") }, cancellationToken: Token);
+            await Task.Delay(250, Token);
+        }
+        var old = await kv.RangeAsync(new() { Key = key, Revision = first.Header.Revision }, cancellationToken: Token);
+        Assert.Equal(value, Assert.Single(old.Kvs).Value);
+    }
+
+    static long AnonymousBytes(StoreUnderTest store)
+    {
+        var line = File.ReadLines($"/proc/{store.ProcessId}/status")
+            .Single(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));
+        return long.Parse(line["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) << 10;
+    }
+}
