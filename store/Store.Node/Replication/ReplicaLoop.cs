@@ -143,17 +143,16 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     /// <summary>Watches the replica thread from another thread until the token is canceled.</summary>
     internal Task MonitorAsync(CancellationToken cancellationToken) =>
-        PollingThread.RunAsync(
-            "replica monitor",
-            () =>
-            {
-                pauses.Check();
-                watchdog.Check();
-                heartbeatProxy.Check();
-                return options.HeartbeatInterval;
-            },
-            cancellationToken
-        );
+        PollingThread.RunAsync("replica monitor", Monitor, cancellationToken);
+
+    /// <summary>Checks the replica thread once and returns the time until the next check.</summary>
+    internal TimeSpan Monitor()
+    {
+        pauses.Check();
+        watchdog.Check();
+        heartbeatProxy.Check();
+        return options.HeartbeatInterval;
+    }
 
     public Task<Reply> ProposeAsync(Command command, IProposalTimings? timings = null)
     {

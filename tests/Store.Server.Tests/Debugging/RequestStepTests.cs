@@ -129,13 +129,12 @@ public sealed class RequestStepTests
         detector.Check();
         Assert.Equal(TimeInterval.None, detector.Last);
         // Simulate the state after SIGCONT, when the clock has advanced but the next check has not run yet.
-        time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1_400);
+        time.Advance(TimeSpan.FromMilliseconds(1_400));
         var gap = detector.Last;
         Assert.Equal(TimeSpan.FromMilliseconds(1_300), time.GetElapsedTime(gap.Start, gap.End));
         // A short pause that immediately follows a long pause must not replace the long pause in the report.
-        time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(300);
-        var longest = detector.Last;
-        Assert.Equal(longest, detector.Last);
+        time.Advance(TimeSpan.FromMilliseconds(300));
+        Assert.Equal(gap, detector.Last);
     }
 
     [Fact]

@@ -18,6 +18,7 @@ sealed class LoopUnderTest : IAsyncDisposable
 {
     readonly BootedStorage storage;
     readonly LogWriter writer;
+    readonly ITimer monitor;
 
     LoopUnderTest(ServerOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time)
     {
@@ -32,6 +33,7 @@ sealed class LoopUnderTest : IAsyncDisposable
         Loop = new(replica, writer, Network, options, time, logger);
         writer.Start();
         Loop.Start();
+        monitor = time.CreateTimer(_ => Loop.Monitor(), null, options.HeartbeatInterval, options.HeartbeatInterval);
     }
 
     public ServerOptions Options { get; }
@@ -60,6 +62,7 @@ sealed class LoopUnderTest : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await monitor.DisposeAsync();
         Loop.Dispose();
         await Network.DisposeAsync();
         writer.Dispose();
