@@ -40,7 +40,8 @@ sealed record Options
                                 revokes their lease (about 1 minute).
           --large-command-keys N  Like --large-commands, but with N keys.
           --revisions N         Like --pauses, but with N revisions and without --large-commands.
-          --kubernetes          Measure latencies under the load of a large Kubernetes cluster (1 minute per product).
+          --kubernetes          Measure the latency of a real kube-apiserver, and the CPU time and memory of its
+                                three members (about 3 minutes). Requires ../shared/kube.
           --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
           --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).

@@ -51,7 +51,10 @@ try
     if (options.LargeCommandKeys > 0)
         Console.WriteLine(await new LargeCommandBenchmark(options).RunAsync(stop.Token));
     if (options.Kubernetes)
-        Console.WriteLine(await new KubernetesBenchmark(options).RunAsync(stop.Token));
+    {
+        await using var kubernetes = new KubernetesBenchmark(options);
+        Console.WriteLine(await kubernetes.RunAsync(stop.Token));
+    }
     if (options.Tenants > 0)
         Console.WriteLine(await new TenantBenchmark(options).RunAsync(stop.Token));
     if (options.Endurance > TimeSpan.Zero)
@@ -59,7 +62,14 @@ try
     else if (options.Keys.Count > 0)
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
 }
-catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or Grpc.Core.RpcException)
+catch (Exception e)
+    when (e
+            is IOException
+                or TimeoutException
+                or OperationCanceledException
+                or HttpRequestException
+                or Grpc.Core.RpcException
+    )
 {
     // Print the partial results if a program is missing, a server exited or stalled, or the user pressed Ctrl-C.
     Console.WriteLine(Tables.Render(results));

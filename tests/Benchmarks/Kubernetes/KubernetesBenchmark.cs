@@ -1,88 +1,75 @@
-using System.Diagnostics;
-using LocalCluster;
+using System.Text;
+using static Benchmarks.WorkloadBenchmark;
 
 namespace Benchmarks;
 
 /// <summary>
-/// Simulates the load from the API servers of a large Kubernetes cluster, at a rate that two cores can sustain. Nodes
-/// renew their leases, pods are created and deleted, and thousands of watches receive the events. All pods are listed
-/// periodically, and old revisions are compacted halfway through the run.
+/// Measures what users of Kubernetes see: the latency of a real API server on three members, and what the members
+/// consume. Each server has its own control plane, and they receive the same load in alternating rounds.
 /// </summary>
-sealed class KubernetesBenchmark(Options options)
+sealed class KubernetesBenchmark(Options options) : IAsyncDisposable
 {
     const int Size = 3;
-    const int PodsPerTransaction = 50;
-    const string Quota = "4294967296";
 
-    const int LeaseRenewalsPerSecond = 200;
-    const int PodCreationsPerSecond = 20;
-    static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(5);
-
-    static readonly TimeSpan MeasurementDuration = TimeSpan.FromMinutes(1);
-    static readonly TimeSpan Goal = TimeSpan.FromSeconds(1);
+    readonly List<RealControlPlane> planes =
+    [
+        .. options.Contenders.Select(each => new RealControlPlane(each, Size, options, ApiServerLoad.ApiServerFlag)),
+    ];
+    readonly List<ApiServerLoad> loads = [];
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
-        var table = new ComparisonTable("request", "max ms", "p99");
-        foreach (var product in options.Targets)
+        await Task.WhenAll(planes.Select(plane => plane.StartAsync(cancellationToken)));
+        loads.AddRange(planes.Select(plane => new ApiServerLoad(plane)));
+        foreach (var load in loads)
+            Log($"{load.Target.Contender}: created Pods of {await load.FillAsync(cancellationToken):N0} bytes");
+        foreach (var load in loads)
         {
-            var latencies = await MeasureAsync(product, cancellationToken);
-            foreach (var (kind, latency) in latencies.Kinds)
-                table.Add(product, kind, Goal, latency.At(1), latency.At(0.99));
-            WorkloadBenchmark.Log($"{product}: {latencies}");
+            await load.RunRoundAsync(options.WarmUpDuration / 2, seed: -1, cancellationToken);
+            load.Reset();
         }
-        return table.Render();
+        for (var round = 0; round < 2 * options.Rounds; round++)
+        {
+            foreach (var load in round % 2 == 0 ? loads : Enumerable.Reverse(loads))
+            {
+                await load.RunRoundAsync(6 * options.MeasurementDuration, seed: round, cancellationToken);
+                Log($"{load.Target.Contender}: {load.Latencies}");
+            }
+        }
+        foreach (var plane in planes)
+            await plane.RequireRunningAsync();
+        return Render();
     }
 
-    async Task<Latencies> MeasureAsync(Product product, CancellationToken cancellationToken)
+    public async ValueTask DisposeAsync()
     {
-        Directory.CreateDirectory(options.DirectoryPath);
-        await using var cluster = await LoopbackCluster.StartAsync(
-            product,
-            Size,
-            cancellationToken,
-            options.DirectoryPath,
-            ["--quota-backend-bytes", Quota]
-        );
-        await DataLoader.WriteAsync(
-            await cluster.LeaderAsync(cancellationToken),
-            (0, Pods.InitialCount),
-            PodsPerTransaction,
-            Pods.KeyOf,
-            Pods.ValueBytes,
-            cancellationToken
-        );
-        var latencies = new Latencies();
-        await using var watches = await Watches.OpenAsync(cluster, latencies, cancellationToken);
-        var apiServers = new ApiServers(cluster, latencies);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        end.CancelAfter(MeasurementDuration);
-        await Task.WhenAll(
-            RepeatAsync(LeaseRenewalsPerSecond, apiServers.RenewLeaseAsync, end.Token),
-            RepeatAsync(PodCreationsPerSecond, n => apiServers.RunPodAsync(n, end.Token), end.Token),
-            RepeatAsync(1 / ListInterval.TotalSeconds, apiServers.ListPodsAsync, end.Token),
-            apiServers.CompactAsync(MeasurementDuration / 2, end.Token)
-        );
-        cancellationToken.ThrowIfCancellationRequested();
-        return latencies;
+        loads.ForEach(load => load.Dispose());
+        foreach (var plane in planes)
+            await plane.DisposeAsync();
     }
 
-    /// <summary>
-    /// Starts operations at a fixed rate, regardless of how long earlier operations take, because real clients do not
-    /// wait for each other.
-    /// </summary>
-    static async Task RepeatAsync(double perSecond, Func<int, Task> act, CancellationToken end)
+    string Render()
     {
-        var started = Stopwatch.GetTimestamp();
-        var running = new List<Task>();
-        for (var number = 0; !end.IsCancellationRequested; number++)
+        var text = new StringBuilder("\n### Through kube-apiserver\n\n");
+        var names = loads.Select(load => load.Target.Contender.Name).ToList();
+        if (loads.Count == 2)
+            names.Add($"{names[1]} / {names[0]}");
+        text.AppendLine($"| measurement | {string.Join(" | ", names)} |");
+        text.AppendLine($"|---|{string.Concat(names.Select(_ => "---|"))}");
+        foreach (var kind in loads[0].Kinds)
         {
-            var early = TimeSpan.FromSeconds(number / perSecond) - Stopwatch.GetElapsedTime(started);
-            if (early > TimeSpan.Zero)
-                await Task.Delay(early, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!end.IsCancellationRequested)
-                running.Add(act(number));
+            Add($"{kind}: p50 ms", load => load.Latencies.Kinds[kind].At(0.5).TotalMilliseconds);
+            Add($"{kind}: p99 ms", load => load.Latencies.Kinds[kind].At(0.99).TotalMilliseconds);
         }
-        await Task.WhenAll(running);
+        Add("CPU of a member, % of a core", load => 100 * load.Cpu / load.Elapsed / Size);
+        Add("resident MiB of a member", load => load.Target.ResidentBytes().Max() / 1048576.0);
+        return text.ToString();
+
+        void Add(string name, Func<ApiServerLoad, double> valueOf)
+        {
+            var values = loads.ConvertAll(load => valueOf(load));
+            var ratio = values is [var other, var store] ? $" {store / other:F2} |" : "";
+            text.AppendLine($"| {name} | {string.Join(" | ", values.Select(value => $"{value:N1}"))} |{ratio}");
+        }
     }
 }

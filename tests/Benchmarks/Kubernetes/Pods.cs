@@ -1,30 +1,78 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 
 namespace Benchmarks;
 
-/// <summary>Defines the names and sizes of the simulated pods. There are ten pods per simulated node.</summary>
+/// <summary>
+/// The request bodies for a typical Pod with an application and a sidecar. The API server adds defaults and managed
+/// fields. Each body contains the time at which it was created, from which watchers compute their latency.
+/// </summary>
 static class Pods
 {
-    /// <summary>The number of namespaces. Each namespace has its own watch.</summary>
-    public const int Namespaces = 10_000;
+    /// <summary>Precedes a <see cref="Stopwatch"/> timestamp, which ends with a semicolon.</summary>
+    const string SentMarker = "sent-at=";
+    static readonly byte[] MarkerBytes = Encoding.ASCII.GetBytes(SentMarker);
 
-    /// <summary>The number of pods that exist for the whole run.</summary>
-    public const int InitialCount = 20_000;
+    // No scheduler has this name, so only the benchmark writes the Pods.
+    static readonly string Spec = $$"""
+        "spec": {
+          "schedulerName": "none",
+          "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"} },
+          "containers": [{{Container("app", 8080, variables: 24)}}, {{Container("proxy", 15090, variables: 12)}}],
+          "volumes": [{"name": "config", "configMap": {"name": "shop"} }, {"name": "cache", "emptyDir": {} }]
+        }
+        """;
 
-    public const int ValueBytes = 2_048;
+    public static string NameOf(int number) => $"shop-{number:D6}";
 
-    public const string Prefix = "/registry/pods/";
+    public static string Pod(int number) => $$"""{ {{Metadata(number)}}, {{Spec}} }""";
 
-    public static byte[] KeyOf(int number) =>
-        Encoding.ASCII.GetBytes(
-            string.Create(CultureInfo.InvariantCulture, $"{NamespaceOf(number % Namespaces)}pod-{number:D8}")
-        );
+    public static string Template(int number) =>
+        $$"""{ {{Metadata(number)}}, "template": { {{Metadata(number)}}, {{Spec}} } }""";
 
-    /// <summary>Returns the key prefix that a watch on one namespace uses, including the trailing slash.</summary>
-    public static string NamespaceOf(int number) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Prefix}namespace-{number:D4}/");
+    /// <summary>Returns a merge patch that changes one annotation.</summary>
+    public static string Patch() => $$"""{"metadata": { {{Annotations()}} } }""";
 
-    /// <summary>Returns the range end for a prefix that ends with a slash.</summary>
-    public static string EndOf(string prefix) => prefix[..^1] + (char)(prefix[^1] + 1);
+    /// <summary>Returns the timestamp of the last write to a Pod, in any encoding.</summary>
+    public static long SentAt(ReadOnlySpan<byte> pod)
+    {
+        var rest = pod[(pod.IndexOf(MarkerBytes) + MarkerBytes.Length)..];
+        return long.Parse(rest[..rest.IndexOf((byte)';')], CultureInfo.InvariantCulture);
+    }
+
+    static string Annotations() =>
+        $$""" "annotations": {"example.com/write": "{{SentMarker}}{{Stopwatch.GetTimestamp()}};"} """;
+
+    static string Metadata(int number) =>
+        $$"""
+            "metadata": {
+              "name": "{{NameOf(number)}}",
+              "labels": {
+                "app.kubernetes.io/name": "shop", "app.kubernetes.io/instance": "shop-{{number % 50}}",
+                "app.kubernetes.io/version": "2.14.1", "pod-template-hash": "7c9d8f6b54"
+              },
+              {{Annotations()}}
+            }
+            """;
+
+    static string Container(string name, int port, int variables)
+    {
+        var environment = Enumerable
+            .Range(0, variables)
+            .Select(n => $$"""{"name": "SHOP_SERVICE_{{n}}_URL", "value": "https://service-{{n}}.shop.svc:8443"}""");
+        return $$"""
+            {
+              "name": "{{name}}",
+              "image": "registry.example.com/shop/{{name}}:2.14.1",
+              "args": ["--config=/etc/shop/{{name}}.yaml", "--log-format=json"],
+              "ports": [{"name": "{{name}}", "containerPort": {{port}} }],
+              "env": [{{string.Join(',', environment)}}],
+              "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"memory": "512Mi"} },
+              "readinessProbe": {"httpGet": {"path": "/ready", "port": {{port}} } },
+              "livenessProbe": {"httpGet": {"path": "/live", "port": {{port}} } },
+              "volumeMounts": [{"name": "config", "mountPath": "/etc/shop"}, {"name": "cache", "mountPath": "/cache"}]
+            }
+            """;
+    }
 }

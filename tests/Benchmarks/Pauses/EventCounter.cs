@@ -34,15 +34,29 @@ sealed class EventCounter : IStreamHandler, IDisposable
         PollUntil(() => created, CancellationToken.None);
     }
 
-    /// <summary>Receives events on a dedicated thread until there are as many as expected.</summary>
+    /// <summary>Runs an operation, and receives the expected number of events on a dedicated thread.</summary>
     /// <exception cref="TimeoutException">The events did not arrive within a minute.</exception>
-    public Task ReceiveAsync(int expected, CancellationToken cancellationToken) =>
-        Task.Factory.StartNew(
-            () => PollUntil(() => events >= expected, cancellationToken),
-            cancellationToken,
+    public async Task ReceiveDuringAsync(Func<Task> act, int expected, CancellationToken cancellationToken)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var receiving = Task.Factory.StartNew(
+            () => PollUntil(() => events >= expected, end.Token),
+            end.Token,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
+        try
+        {
+            await act();
+            await receiving;
+        }
+        finally
+        {
+            // The thread must have stopped before the connection is disposed.
+            await end.CancelAsync();
+            await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     public void Received(int tag, ReadOnlySpan<byte> body) => assembler.Append(body, Count);
 

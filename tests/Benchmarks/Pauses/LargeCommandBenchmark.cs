@@ -16,6 +16,9 @@ sealed class LargeCommandBenchmark(Options options)
     const int KeysPerTransaction = 100;
     const string Family = "large";
 
+    /// <summary>By default, the store rejects a restore of 200,000 keys of this size.</summary>
+    const string RestoreLimit = "--max-read-response-bytes=536870912";
+
     static readonly ByteString First = ByteString.CopyFromUtf8($"/registry/{Family}/");
     static readonly ByteString End = ByteString.CopyFromUtf8($"/registry/{Family}0");
     static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(100);
@@ -29,7 +32,8 @@ sealed class LargeCommandBenchmark(Options options)
     {
         foreach (var product in options.Targets)
         {
-            await using var target = new Target(Contender.Of(product), Size, options);
+            string[] flags = product == Product.Store ? [RestoreLimit] : [];
+            await using var target = new Target(Contender.Of(product), Size, options, flags);
             await target.StartAsync(cancellationToken);
             await MeasureAsync(target, new(cancellationToken: cancellationToken));
         }
@@ -61,7 +65,7 @@ sealed class LargeCommandBenchmark(Options options)
             await Task.Delay(WarmUpDuration, call.CancellationToken);
             var pause = await writers.MeasureAsync(
                 $"{target.Contender}, {scenario}",
-                () => Task.WhenAll(watcher.ReceiveAsync(Count, call.CancellationToken), act()),
+                () => watcher.ReceiveDuringAsync(act, Count, call.CancellationToken),
                 call.CancellationToken
             );
             table.Add(target.Contender.Product, scenario, Goal, pause.WithoutResponse, pause.SlowestPut);

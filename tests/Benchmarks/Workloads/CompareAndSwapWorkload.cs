@@ -64,7 +64,10 @@ sealed class CompareAndSwapWorkload : IWorkload
                     break;
                 case 3:
                     // ResponseOp { response_range { kvs { mod_revision } } }
-                    found = ReadNumberField(ContentOf(ContentOf(response.Content, 1), 2), 3);
+                    found = ReadNumberField(
+                        ProtobufReader.ContentOf(ProtobufReader.ContentOf(response.Content, 1), 2),
+                        3
+                    );
                     break;
             }
         }
@@ -81,17 +84,6 @@ sealed class CompareAndSwapWorkload : IWorkload
                 return (long)reader.Number;
         }
         return 0;
-    }
-
-    static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> message, int field)
-    {
-        var reader = new ProtobufReader(message);
-        while (reader.Next())
-        {
-            if (reader.Field == field)
-                return reader.Content;
-        }
-        return [];
     }
 
     sealed class SlotKeys(int slot)

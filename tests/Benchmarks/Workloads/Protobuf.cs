@@ -47,6 +47,18 @@ ref struct ProtobufReader(ReadOnlySpan<byte> from)
     /// <summary>The content of a length-delimited field, which may be truncated.</summary>
     public ReadOnlySpan<byte> Content { get; private set; }
 
+    /// <summary>Returns the content of the first length-delimited field with this number, or an empty span.</summary>
+    public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> message, int field)
+    {
+        var reader = new ProtobufReader(message);
+        while (reader.Next())
+        {
+            if (reader.Field == field)
+                return reader.Content;
+        }
+        return [];
+    }
+
     public bool Next()
     {
         if (rest.IsEmpty)
