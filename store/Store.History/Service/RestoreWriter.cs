@@ -32,13 +32,6 @@ public sealed class RestoreWriter(
     const long FirstReservationBytes = 4 << 20;
 
     /// <summary>
-    /// The most keys and bytes that a tenant's restore may examine. A restore is applied as one command, which delays
-    /// the writes of all other tenants.
-    /// </summary>
-    const int MaxTenantKeys = 10_000,
-        MaxTenantBytes = 16 << 20;
-
-    /// <summary>
     /// Authorizes a revert. The caller needs permission for each key that the reverted revision changed, but not for
     /// the whole range that these keys span.
     /// </summary>
@@ -86,12 +79,7 @@ public sealed class RestoreWriter(
         RestoreMode mode
     )
     {
-        while (await context.ScanAsync(plan.Advance))
-            if (
-                context.Call.Tenant is not null
-                && plan.Examined is { Keys: > MaxTenantKeys } or { Bytes: > MaxTenantBytes }
-            )
-                throw TenantLimitError;
+        while (await context.ScanAsync(plan.Advance)) { }
         response.Totals = plan.Totals;
         RequireAllowed(plan.WritesKubernetesObjects && !mode.IsRaw, plan.IsOutdated);
         RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
@@ -199,14 +187,6 @@ public sealed class RestoreWriter(
         if (isOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
     }
-
-    static RpcException TenantLimitError =>
-        StatusMapping.ToException(
-            StatusCode.ResourceExhausted,
-            $"more than {MaxTenantKeys} keys or {MaxTenantBytes >> 20} MiB have changed in this range, which is too"
-                + $" much for one restore by a tenant; restore smaller ranges one at a time, or have the cluster's"
-                + $" administrator run 'store tenant restore'"
-        );
 
     static RpcException PartialRestoreError =>
         StatusMapping.ToException(

@@ -49,7 +49,7 @@ public sealed class RestorePlan
     /// <summary>The number of quota bytes that the restore needs.</summary>
     public long Cost { get; private set; }
 
-    /// <summary>The memory needed to apply the restore, in bytes.</summary>
+    /// <summary>The memory that a watch stream needs for the events of the restore, in bytes.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>

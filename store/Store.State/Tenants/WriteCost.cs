@@ -10,7 +10,7 @@ namespace Store.State;
 /// <summary>What a request counts toward its tenant's write rate.</summary>
 /// <param name="Data">The bytes that the request adds to the log and the history.</param>
 /// <param name="Work">
-/// The time for which applying the request blocks all tenants, in bytes that take about as long to write.
+/// The time that the replica thread spends on the request, in bytes that take about as long to write.
 /// </param>
 /// <param name="CanAdd">Whether the request can add keys or leases.</param>
 public readonly record struct WriteCost(long Data, long Work, bool CanAdd)

@@ -194,11 +194,11 @@ public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClas
     }
 
     [Fact]
-    public async Task A_restore_that_would_stall_other_tenants_is_rejected()
+    public async Task A_tenant_can_restore_more_keys_than_fit_into_one_slice()
     {
         var own = await Cluster.CreateTenantAsync("large", new() { WriteBytesPerSecond = -1 });
         var before = await own.PutAsync("first");
-        foreach (var keys in Enumerable.Range(0, 10_001).Chunk(128))
+        foreach (var keys in Enumerable.Range(0, 3_000).Chunk(128))
         {
             var puts = keys.Select(key => new RequestOp { RequestPut = new() { Key = Text($"k{key}") } });
             await own.Kv.TxnAsync(new() { Success = { puts } }, cancellationToken: Token);
@@ -210,12 +210,9 @@ public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClas
             To = At(before),
             DeleteNew = true,
         };
-        Assert.Equal(
-            StatusCode.ResourceExhausted,
-            await CodeAsync(own.History.Restore(request, cancellationToken: Token))
-        );
-        var part = await ReadAsync(own.History.Restore(new(request) { Key = Text("k9") }, cancellationToken: Token));
-        Assert.Equal(1_111, part.Totals.Deleted);
+        var restored = await ReadAsync(own.History.Restore(request, cancellationToken: Token));
+        Assert.Equal(3_000, restored.Totals.Deleted);
+        Assert.Single(await ContentAsync(own, null));
     }
 
     async Task GrantHistoryAsync(UserClient client) =>

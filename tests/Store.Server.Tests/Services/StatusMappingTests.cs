@@ -44,6 +44,8 @@ public class StatusMappingTests
         StoreError.TenantUserIsRoot,
         StoreError.TenantServerNameTaken,
         StoreError.TenantsRequireAuth,
+        StoreError.KeysLocked,
+        StoreError.SlicesRemain,
     ];
 
     [Fact]

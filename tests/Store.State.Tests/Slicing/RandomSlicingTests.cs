@@ -6,7 +6,7 @@ namespace Store.State.Tests;
 
 /// <summary>
 /// Applies random commands to a machine that uses tiny slices, with other commands and restarts between the slices. A
-/// second machine applies the same commands at once. Clients must not be able to tell the two apart.
+/// second machine applies the same commands at once. The two must be indistinguishable to clients.
 /// </summary>
 public sealed class RandomSlicingTests
 {
