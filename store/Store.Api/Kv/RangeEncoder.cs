@@ -24,8 +24,8 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         TermTag = 4 << 3,
         LeaderTag = 5 << 3;
 
-    /// <summary>The size of an HTTP/2 frame.</summary>
-    const int SpanBytes = 16 << 10;
+    /// <summary>The most that is requested from the writer at once, unless a single row is larger.</summary>
+    const int SpanBytes = 64 << 10;
 
     /// <summary>The most that a row can grow when its lease ID is translated for a tenant.</summary>
     const int MaxRowGrowthBytes = 10;
@@ -101,10 +101,16 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     /// <returns>The index of the first unwritten row.</returns>
     static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace, int next)
     {
-        var (end, bytes) = (next + 1, RowBytes(rows[next].Length));
-        while (end < rows.Count && bytes + RowBytes(rows[end].Length) <= SpanBytes)
-            bytes += RowBytes(rows[end++].Length);
-        var span = writer.GetSpan(bytes + (keyspace.IsIdentity ? 0 : (end - next) * MaxRowGrowthBytes));
+        var growth = keyspace.IsIdentity ? 0 : MaxRowGrowthBytes;
+        var (end, bytes) = (next, 0);
+        for (var count = rows.Count; end < count; end++)
+        {
+            var rowBytes = RowBytes(rows[end].Length) + growth;
+            if (end > next && bytes + rowBytes > SpanBytes)
+                break;
+            bytes += rowBytes;
+        }
+        var span = writer.GetSpan(bytes);
         var written = 0;
         for (; next < end; next++)
         {

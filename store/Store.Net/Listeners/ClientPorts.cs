@@ -141,6 +141,9 @@ public sealed class ClientPorts(
                 ListeningSockets.Apply(sockets, options.ReusePort);
                 sockets.MaxReadBufferSize = options.SocketBufferBytes;
                 sockets.MaxWriteBufferSize = Math.Min(options.SocketBufferBytes, 64 << 10);
+                // BatchingWriter already sends from the thread pool, and HTTP/2 parses its input there. Socket events
+                // are still dispatched to the thread pool, so a slow handler cannot stall other connections.
+                sockets.UnsafePreferInlineScheduling = true;
             });
         return new(builder.Build().Services.GetRequiredService<IOptions<SocketTransportOptions>>(), logging);
     }

@@ -10,6 +10,7 @@ using Store.Config;
 using Store.Net.Certificates;
 using Store.Net.Http2;
 using Store.Net.Listeners;
+using Store.Net.Output;
 using Store.Node;
 using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
@@ -197,10 +198,13 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                     ClientProtocol.Http2 => HttpProtocols.Http2,
                     _ => HttpProtocols.Http1AndHttp2,
                 };
-                if (protocol == ClientProtocol.Tls)
-                    tls!.Use(listen, endpoints is null ? null : endpoints.Find);
-                else
-                    InitialRead.AdmitPlaintext(listen);
+                OutputBatching.Use(listen, () =>
+                {
+                    if (protocol == ClientProtocol.Tls)
+                        tls!.Use(listen, endpoints is null ? null : endpoints.Find);
+                    else
+                        InitialRead.AdmitPlaintext(listen);
+                });
                 clients?.Use(listen);
                 listen.Use(next =>
                     connection =>
