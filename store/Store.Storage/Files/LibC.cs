@@ -8,6 +8,9 @@ static partial class LibC
     /// <summary>The flags O_RDONLY | O_CLOEXEC, which have the same value on x86-64 and arm64.</summary>
     internal const int OpenForReading = 0x80000;
 
+    /// <summary>The flags O_RDWR | O_CLOEXEC.</summary>
+    internal const int OpenForUpdating = OpenForReading | 2;
+
     /// <summary>The O_DIRECT flag.</summary>
     internal static readonly int OpenUncached =
         RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
@@ -56,6 +59,12 @@ static partial class LibC
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     internal static partial int Allocate(SafeHandle file, int mode, long offset, long length);
+
+    /// <summary>The POSIX_FADV_DONTNEED advice, which evicts a file's clean pages from the page cache.</summary>
+    internal const int DontNeed = 4;
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    internal static partial int Advise(SafeHandle file, long offset, long length, int advice);
 
     /// <summary>The _SC_PHYS_PAGES parameter of sysconf.</summary>
     internal const int PhysicalPages = 85;

@@ -105,6 +105,7 @@ sealed class Segment : IDisposable
     static ReadOnlySpan<byte> SealMagic => "WALSEAL1"u8;
 
     readonly SafeFileHandle file;
+    DirectAppender? direct;
     long end;
 
     internal Segment(string path, SafeFileHandle file, SegmentHeader header, long end)
@@ -169,8 +170,22 @@ sealed class Segment : IDisposable
     internal void Append(ReadOnlySpan<byte> frame)
     {
         Invariant.Require(HasSpaceFor(frame.Length) && frame.Length % Frame.Sector == 0);
-        Write(frame, end);
+        // The last block contains the seal and may be incomplete, so it is always written through the page cache.
+        if (DirectAppender.RoundUp(end + frame.Length) > SealOffset(Header.SegmentBytes))
+            StopDirectAppends();
+        Write(frame, end, direct);
         end += frame.Length;
+    }
+
+    /// <summary>
+    /// Makes later appends bypass the page cache if the file system allows it. The file must have its final name.
+    /// </summary>
+    internal void StartDirectAppends() => direct = DirectAppender.TryOpen(Path, end);
+
+    void StopDirectAppends()
+    {
+        direct?.Dispose();
+        direct = null;
     }
 
     internal void WriteHeader()
@@ -231,11 +246,14 @@ sealed class Segment : IDisposable
         Sync();
     }
 
-    void Write(ReadOnlySpan<byte> bytes, long offset)
+    void Write(ReadOnlySpan<byte> bytes, long offset, DirectAppender? appender = null)
     {
         try
         {
-            RandomAccess.Write(file, bytes, offset);
+            if (appender is null)
+                RandomAccess.Write(file, bytes, offset);
+            else
+                appender.Append(bytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -243,5 +261,9 @@ sealed class Segment : IDisposable
         }
     }
 
-    public void Dispose() => file.Dispose();
+    public void Dispose()
+    {
+        StopDirectAppends();
+        file.Dispose();
+    }
 }

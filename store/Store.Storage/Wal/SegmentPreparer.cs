@@ -101,6 +101,8 @@ sealed class SegmentPreparer(string directory, DiskReserve? reserve = null) : ID
                     RandomAccess.Write(file, zeros.AsSpan(0, (int)Math.Min(zeros.Length, segmentBytes - at)), at);
                 }
                 Disk.DataSync(file, TemporaryPath);
+                // Each direct write would otherwise have to evict the cached zeros first.
+                _ = LibC.Advise(file, 0, 0, LibC.DontNeed);
                 return file;
             }
             catch

@@ -126,6 +126,8 @@ public sealed class WriteAheadLog : IDisposable
         }
         if (recovery.Tail.DirtyUntil > recovery.Tail.Offset)
             active.ZeroRange(recovery.Tail.Offset, recovery.Tail.DirtyUntil);
+        if (options.Sync)
+            active.StartDirectAppends();
     }
 
     /// <summary>Opens or creates the WAL in the directory.</summary>
@@ -376,6 +378,8 @@ public sealed class WriteAheadLog : IDisposable
             segment.Append(opening.Finish(nextSequence, segment.Header.Salt));
             Sync(segment);
             Disk.Rename(preparer.TemporaryPath, path);
+            if (options.Sync)
+                segment.StartDirectAppends();
         }
         catch
         {
