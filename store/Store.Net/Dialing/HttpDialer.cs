@@ -33,24 +33,29 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
     public SocketsHttpHandler CreateHandler(Uri url) => CreateHandler(url, reason => LogRejected(url, reason));
 
     /// <summary>Sends one request on a new connection, without retries, and logs TLS failures.</summary>
-    /// <returns>The response, and the underlying socket if the connection uses neither TLS nor a tunnel.</returns>
+    /// <returns>The response, and the socket of its connection.</returns>
     /// <exception cref="IOException">No response was received.</exception>
-    public async Task<(HttpResponseMessage Response, Socket? Socket)> SendOnceAsync(
+    public async Task<(HttpResponseMessage Response, Socket Socket)> SendOnceAsync(
         Uri url,
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
     {
         Stream? established = null;
+        Socket? socket = null;
         string? rejection = null;
         using var handler = CreateHandler(url, reason => rejection = reason);
         var connect = handler.ConnectCallback!;
         // Allow only one connection attempt. The handler would otherwise retry when a connection closes without a
         // response, bypassing the caller's backoff.
-        handler.ConnectCallback = (context, token) =>
-            established is null
-                ? connect(context, token)
-                : throw new IOException("connection closed without a response");
+        handler.ConnectCallback = async (context, token) =>
+        {
+            if (established is not null)
+                throw new IOException("connection closed without a response");
+            var stream = await connect(context, token);
+            socket = ((NetworkStream)stream).Socket;
+            return stream;
+        };
         handler.PlaintextStreamFilter = (context, _) =>
         {
             if (context.InitialRequestMessage == request)
@@ -63,7 +68,7 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             var response = await client.SendAsync(request, cancellationToken);
             lock (gate)
                 lastErrors.Remove(url.Authority);
-            return (response, (established as NetworkStream)?.Socket);
+            return (response, socket!);
         }
         catch (HttpRequestException exception)
         {

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Store.Raft;
 using Store.Telemetry.Metrics;
 
@@ -10,19 +9,13 @@ namespace Store.Node.Peers;
 /// pings, so each side detects a half-open connection independently.
 /// </summary>
 /// <remarks>
-/// The replica thread encodes the messages. If this member dialed the connection and it is idle and unencrypted, the
-/// replica thread also writes the messages directly to the socket. This is cheaper than waking another thread. The
-/// writer task sends all other data.
+/// Waking a thread costs more than encrypting and sending a typical batch of messages. The thread that calls
+/// <see cref="Flush"/> therefore runs the writer itself, until a write has to wait. For the same reason, the reader
+/// runs on the socket event thread (see <see cref="InlineCompletions"/>). Neither may block, and both move bulk data to
+/// the thread pool.
 /// </remarks>
-/// <param name="socket">
-/// The socket underlying <paramref name="output"/> if bytes are written to it unchanged, or <c>null</c> otherwise.
-/// </param>
-sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, Stream output, Socket? socket = null)
-    : IDisposable
+sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, Stream output) : IDisposable
 {
-    /// <summary>The maximum number of bytes that the replica thread writes directly to the socket.</summary>
-    const int MaxDirectSendBytes = 128 << 10;
-
     /// <summary>
     /// The maximum number of ping replies per ping interval. It prevents a peer that sends pings without reading the
     /// replies from filling the outbox.
@@ -32,7 +25,6 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     const int QuietIntervals = 2;
 
     readonly Lock gate = new();
-    readonly SemaphoreSlim writerWake = new(0);
     readonly TaskCompletionSource overflowed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Counter bytesSent = PeerNetwork.BytesSentTo(peer);
     readonly Counter bytesReceived = PeerNetwork.BytesReceivedFrom(peer);
@@ -40,7 +32,9 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     FrameBuffer spare = new();
     List<Message> batch = [];
     long batchBytes;
-    bool writerBusy;
+
+    /// <summary>Resumes the writer on the completing thread. It is <c>null</c> while the writer is busy.</summary>
+    TaskCompletionSource? idleWriter;
     bool isClosed;
     int pongs;
     long lastPongTimestamp = network.Time.GetTimestamp();
@@ -77,36 +71,14 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     /// <summary>Starts sending the queued messages. This method never blocks.</summary>
     public void Flush()
     {
+        TaskCompletionSource? writer;
         lock (gate)
         {
-            if (outbox.Count == 0 || writerBusy || isClosed)
+            if (outbox.Count == 0 && !isClosed)
                 return;
-            if (socket is not null && outbox.Count <= MaxDirectSendBytes && TrySendDirectly(socket))
-                return;
-            writerBusy = true;
-            writerWake.Release();
+            (writer, idleWriter) = (idleWriter, null);
         }
-    }
-
-    /// <summary>
-    /// Writes the outbox to the socket and returns <c>false</c> if any bytes remain. After a socket error, the writer
-    /// task encounters the same error and closes the connection.
-    /// </summary>
-    bool TrySendDirectly(Socket direct)
-    {
-        try
-        {
-            var sent = direct.Send(outbox.Written, SocketFlags.None, out var error);
-            if (error != SocketError.Success)
-                return false;
-            bytesSent.Add(sent);
-            outbox.Consume(sent);
-            return outbox.Count == 0;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false;
-        }
+        writer?.SetResult();
     }
 
     /// <summary>
@@ -119,8 +91,9 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] parts = [ReadAsync(ended.Token), WriteAsync(ended.Token), PingAsync(onPing, ended.Token)];
         var first = await Task.WhenAny([.. parts, overflowed.Task]);
-        lock (gate)
-            isClosed = true;
+        // The connection may have failed on the replica thread or the socket event thread.
+        await Task.Yield();
+        Dispose();
         await ended.CancelAsync();
         await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
@@ -131,29 +104,30 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     {
         while (true)
         {
-            await writerWake.WaitAsync(cancellationToken);
-            while (TakeOutbox() is { } full)
-            {
-                await output.WriteAsync(full.WrittenMemory, cancellationToken);
-                bytesSent.Add(full.Count);
-                full.Clear();
-            }
+            await WaitForOutboxAsync();
+            if (TakeOutbox() is not { } full)
+                return;
+            if (full.Count > PeerFrames.MaxInlineBytes)
+                await Task.Yield();
+            await output.WriteAsync(full.WrittenMemory, cancellationToken);
+            bytesSent.Add(full.Count);
+            full.Clear();
         }
     }
 
-    /// <summary>
-    /// Returns the next buffer to write, or <c>null</c> if the outbox is empty. In that case, the replica thread may
-    /// write directly to the socket again.
-    /// </summary>
+    Task WaitForOutboxAsync()
+    {
+        lock (gate)
+            return outbox.Count > 0 || isClosed ? Task.CompletedTask : (idleWriter = new()).Task;
+    }
+
+    /// <summary>Returns the next buffer to write, or <c>null</c> if the connection is closed.</summary>
     FrameBuffer? TakeOutbox()
     {
         lock (gate)
         {
-            writerBusy = outbox.Count > 0;
-            if (!writerBusy)
-                return null;
             (outbox, spare) = (spare, outbox);
-            return spare;
+            return isClosed ? null : spare;
         }
     }
 
@@ -232,6 +206,6 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     {
         lock (gate)
             isClosed = true;
-        writerWake.Dispose();
+        Flush();
     }
 }

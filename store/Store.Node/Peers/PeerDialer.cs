@@ -14,7 +14,7 @@ namespace Store.Node.Peers;
 /// <param name="Stream">The upgraded connection, or <c>null</c> if the member rejected the connection.</param>
 sealed record DialResult(Stream? Stream, HandshakeResponse Response)
 {
-    /// <summary>The underlying socket, or <c>null</c> if the connection uses TLS or a forward proxy.</summary>
+    /// <summary>The underlying socket, or <c>null</c> if the member rejected the connection.</summary>
     public Socket? Socket { get; init; }
 }
 

@@ -204,9 +204,9 @@ sealed class PeerLink : IAsyncDisposable
     {
         var since = network.Time.GetTimestamp();
         await using var stream = result.Stream!;
-        result.Socket?.Blocking = false;
+        InlineCompletions.Enable(result.Socket!);
         var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);
-        using var connection = new PeerConnection(network, Id, input, stream, result.Socket);
+        using var connection = new PeerConnection(network, Id, input, stream);
         try
         {
             Update(() => (dialed, connectedUrl, prefersDialBack) = (connection, url, false));

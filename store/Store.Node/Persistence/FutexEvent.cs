@@ -12,6 +12,11 @@ sealed unsafe partial class FutexEvent
     const int WaitPrivate = 128;
     const int WakePrivate = 129;
 
+    // These are the values of the futex word.
+    const int Clear = 0,
+        Signaled = 1,
+        Waiting = 2;
+
     static readonly nint FutexCall = RuntimeInformation.ProcessArchitecture switch
     {
         Architecture.X64 => 202,
@@ -20,8 +25,7 @@ sealed unsafe partial class FutexEvent
     };
 
     /// <summary>
-    /// The futex word, which is 1 if the event has been set since the last wait. It is pinned because the kernel
-    /// identifies a futex by its address.
+    /// The futex word, which is pinned because the kernel identifies a futex by its address.
     /// </summary>
     readonly int[] state = GC.AllocateArray<int>(1, pinned: true);
 
@@ -31,7 +35,7 @@ sealed unsafe partial class FutexEvent
     /// </summary>
     public void Set()
     {
-        if (Interlocked.Exchange(ref state[0], 1) == 0)
+        if (Interlocked.Exchange(ref state[0], Signaled) == Waiting)
             Futex(WakePrivate, value: 1, timeout: null);
     }
 
@@ -46,8 +50,9 @@ sealed unsafe partial class FutexEvent
             maxWait.Ticks / TimeSpan.TicksPerSecond,
             maxWait.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick,
         };
-        Futex(WaitPrivate, value: 0, timeout);
-        Interlocked.Exchange(ref state[0], 0);
+        if (Interlocked.CompareExchange(ref state[0], Waiting, Clear) == Clear)
+            Futex(WaitPrivate, Waiting, timeout);
+        Interlocked.Exchange(ref state[0], Clear);
     }
 
     /// <summary>

@@ -71,7 +71,14 @@ static class PeerPort
         var limit = ConnectionLimit.ForOperations(options.Memory.Connections, TimeProvider.System, logger);
         builder
             .WebHost.UseKestrelCore()
-            .UseSockets(sockets => ListeningSockets.Apply(sockets, options.ReusesPorts))
+            .UseSockets(sockets =>
+            {
+                ListeningSockets.Apply(sockets, options.ReusesPorts);
+                // Each connection's handler runs on the thread that received its data, which saves a thread wake-up and
+                // a system call per Raft message. A handler that blocks delays only its own connection.
+                sockets.UnsafePreferInlineScheduling = true;
+                sockets.WaitForDataBeforeAllocatingBuffer = false;
+            })
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
