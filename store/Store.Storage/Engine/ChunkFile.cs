@@ -16,7 +16,7 @@ static class ChunkFile
     /// The number of bytes written between syncs. Frequent syncs are needed because the WAL is on the same disk, and a
     /// WAL sync would have to wait for all dirty pages of this file.
     /// </summary>
-    const int SyncIntervalBytes = 8 << 20;
+    const int SyncIntervalBytes = 1 << 20;
 
     /// <summary>
     /// The file may use at most the free disk space divided by this value. The remaining space is left for the WAL.
