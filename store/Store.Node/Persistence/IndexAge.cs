@@ -6,7 +6,7 @@ namespace Store.Node.Persistence;
 /// Tracks how far the saved key index lags behind the state, and decides when to save a new one. The default value
 /// represents the index found at startup, if any.
 /// </summary>
-/// <param name="Rows">The value of <see cref="StateView.RowsIndexed"/> when the index was saved.</param>
+/// <param name="Rows">The result of <see cref="RowsIndexed"/> when the index was saved.</param>
 readonly record struct IndexAge(Revision Revision, long Rows)
 {
     /// <summary>
@@ -16,7 +16,13 @@ readonly record struct IndexAge(Revision Revision, long Rows)
     internal const long MaxRowsToRead = 50_000;
     const long KeysPerExtraRow = 16;
 
-    public static IndexAge SavedAt(StateView view) => new(view.Revision, view.RowsIndexed);
+    /// <summary>
+    /// The size of the values that take as long to read as one row takes to index. Large values count as additional
+    /// rows, because a few thousand of them can amount to gigabytes.
+    /// </summary>
+    internal const long BytesPerRow = 8 << 10;
+
+    public static IndexAge SavedAt(StateView view) => new(view.Revision, RowsIndexed(view));
 
     public bool IsWorthSaving(StateView view) => RowsToRead(view) > MaxRowsToRead + view.KeyCount / KeysPerExtraRow;
 
@@ -41,5 +47,8 @@ readonly record struct IndexAge(Revision Revision, long Rows)
     /// Returns the number of rows that would have to be read at startup. These are normally the rows written after the
     /// index was saved. If compaction has invalidated the saved index, one row must be read for every key.
     /// </summary>
-    long RowsToRead(StateView view) => Math.Max(view.RowsIndexed - Rows, IsBehindCompaction(view) ? view.KeyCount : 0);
+    long RowsToRead(StateView view) =>
+        Math.Max(RowsIndexed(view) - Rows, IsBehindCompaction(view) ? view.KeyCount + view.LiveBytes / BytesPerRow : 0);
+
+    static long RowsIndexed(StateView view) => view.RowsIndexed + view.BytesIndexed / BytesPerRow;
 }

@@ -373,6 +373,7 @@ public sealed partial class StateMachine
             Usage = usage.Saved,
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,
+            BytesIndexed = store.BytesIndexed,
             SavedIndexRevision = new(store.SavedIndexRevision),
             TotalPutBytes = store.TotalPutBytes,
             LeaseCount = leases.Count,

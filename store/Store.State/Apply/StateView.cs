@@ -78,6 +78,9 @@ public sealed partial class StateView
     /// </summary>
     public long RowsIndexed { get; internal init; }
 
+    /// <inheritdoc cref="MvccStore.BytesIndexed"/>
+    public long BytesIndexed { get; internal init; }
+
     /// <inheritdoc cref="MvccStore.SavedIndexRevision"/>
     public Revision SavedIndexRevision { get; internal init; }
 

@@ -58,6 +58,9 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// <summary>The number of rows indexed by this instance, including the rows read at startup.</summary>
     public long RowsIndexed { get; private set; }
 
+    /// <summary>The total size of the values in the rows that <see cref="RowsIndexed"/> counts, in bytes.</summary>
+    public long BytesIndexed { get; private set; }
+
     /// <summary>
     /// The revision of the saved index that was loaded at startup, or zero if the index was built from all rows.
     /// </summary>
@@ -352,6 +355,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
                 ? entry.Older.With(new(entry.Id, entry.Tombstone))
                 : default;
         RowsIndexed++;
+        BytesIndexed += fields.Value.Length;
         Set(old, key, ChangeOf(id, fields, tombstone), older);
     }
 

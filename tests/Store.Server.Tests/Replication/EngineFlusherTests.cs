@@ -89,6 +89,24 @@ public sealed class EngineFlusherTests : IDisposable
         Assert.Equal(0, RowsReadAtStartup());
     }
 
+    [Fact]
+    public void A_few_large_values_are_not_read_again_after_a_graceful_shutdown()
+    {
+        var value = ByteString.CopyFrom(new byte[1 << 20]);
+        var keys = (int)(ManyKeys * IndexAge.BytesPerRow / value.Length);
+        for (var n = 0; n < keys; n++)
+            Apply(
+                new()
+                {
+                    Put = new() { Key = ByteString.CopyFromUtf8($"k{n}"), Value = value },
+                }
+            );
+        flusher.Dispose();
+        flusher.SaveForNextStart();
+
+        Assert.Equal(0, RowsReadAtStartup(keys));
+    }
+
     void CompactAll() => Apply(new() { Compaction = new() { Revision = state.View.Revision.Value } });
 
     async Task WaitUntilSavedAsync()
@@ -103,12 +121,12 @@ public sealed class EngineFlusherTests : IDisposable
         engine.Flush();
     }
 
-    long RowsReadAtStartup()
+    long RowsReadAtStartup(int keys = ManyKeys)
     {
         Assert.Null(failure);
         using var durable = RocksEngine.OpenReadOnly(directory.FullName, new());
         var view = StateMachine.Open(durable, new()).View;
-        Assert.Equal(ManyKeys, view.KeyCount);
+        Assert.Equal(keys, view.KeyCount);
         return view.RowsIndexed;
     }
 
