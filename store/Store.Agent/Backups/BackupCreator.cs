@@ -126,12 +126,7 @@ public sealed class BackupCreator(
         var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromSeconds(1), time);
         using var file = new ScratchFile(scratch, draft.Id + ".copy", draft.PlainBytes);
         await SaveAsync(copy, file.Path, throttle, cancellationToken);
-        return await writer.WriteAsync(
-            draft,
-            ReadChunksAsync(file.Path, cancellationToken),
-            throttle,
-            cancellationToken
-        );
+        return await writer.WriteAsync(draft, ConsumeAsync(file, cancellationToken), throttle, cancellationToken);
     }
 
     /// <summary>Creates the draft manifest of a full backup that starts a new history.</summary>
@@ -194,13 +189,17 @@ public sealed class BackupCreator(
         }
     }
 
-    static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(
-        string path,
+    /// <summary>
+    /// Reads a file and then deletes it, so that the verification of the uploaded backup can reuse its space.
+    /// </summary>
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> ConsumeAsync(
+        ScratchFile copy,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        using var consumed = copy;
         await using var file = new FileStream(
-            path,
+            copy.Path,
             FileMode.Open,
             FileAccess.Read,
             FileShare.Read,

@@ -21,6 +21,8 @@ sealed class ScratchFile : IDisposable
     /// <summary>The reservation of scratch space for a file on disk.</summary>
     readonly IDisposable? reservation;
 
+    bool isDisposed;
+
     /// <summary>Creates an in-memory file or reserves space for a file on disk.</summary>
     /// <param name="name">The name of the file in the scratch directory, if it is stored on disk.</param>
     /// <param name="bytes">The size of the content.</param>
@@ -48,6 +50,8 @@ sealed class ScratchFile : IDisposable
 
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref isDisposed, true))
+            return;
         if (descriptor >= 0)
             _ = LibC.Close(descriptor);
         else

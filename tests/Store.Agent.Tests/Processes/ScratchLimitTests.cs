@@ -50,6 +50,22 @@ public sealed class ScratchLimitTests : IDisposable
             Assert.True(small.IsRunning);
         }
 
+        await using (
+            var oneCopy = new AgentUnderTest(
+                cluster[0].ClientUrl,
+                location.FullName,
+                scratch.FullName,
+                "--scratch-limit=25000000"
+            )
+        )
+        {
+            await oneCopy.WaitAsync(
+                "a full backup succeeds with space for one copy of the data",
+                status => status.TryGetProperty("lastFull", out _),
+                cancellationToken
+            );
+        }
+
         await using var enough = new AgentUnderTest(
             cluster[0].ClientUrl,
             location.FullName,
