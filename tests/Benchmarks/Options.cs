@@ -33,6 +33,11 @@ sealed record Options
           --endurance MINUTES   With --keys, measure write stalls under a steady load with compaction instead. The
                                 data of one member stays in --data-dir, and later runs reuse it.
           --rate N              With --endurance, puts per second (default: 2000). Reads add a quarter of that.
+          --gigabytes N         Fill one member with N GB of objects, then measure restarts, reads, compaction and
+                                backups without TLS. Needs 0.4 N GB of disk space, or 2 N GB with the backup phase.
+          --phases A,B          With --gigabytes, the phases to run: load, restart, read, overwrite, kill, compact,
+                                defragment, snapshot, backup, reindex, delete (default: all). Until the delete phase
+                                has run, the next run with the same size continues with the existing data.
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
                                 (about 5 minutes). Includes --large-commands.
@@ -91,7 +96,7 @@ sealed record Options
     public bool Scale { get; init; }
 
     public bool MeasuresWorkloads =>
-        Scale || (Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0);
+        Scale || (Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0 && Gigabytes == 0);
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -101,6 +106,11 @@ sealed record Options
 
     /// <summary>The number of puts per second in the endurance benchmark.</summary>
     public double Rate { get; init; } = 2_000;
+
+    /// <summary>The total size of the values for the capacity benchmark, or zero to skip it.</summary>
+    public double Gigabytes { get; init; }
+
+    public IReadOnlyList<CapacityPhase> Phases { get; init; } = Enum.GetValues<CapacityPhase>();
 
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
@@ -185,6 +195,8 @@ sealed record Options
             "--keys" => this with { Keys = Numbers(value) },
             "--endurance" => this with { Endurance = Seconds(value) * 60 },
             "--rate" => this with { Rate = double.Parse(value, CultureInfo.InvariantCulture) },
+            "--gigabytes" => this with { Gigabytes = double.Parse(value, CultureInfo.InvariantCulture) },
+            "--phases" => this with { Phases = [.. value.Split(',').Select(ParsePhase)] },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
             "--tenant-count" => Numbers(value) is [> Disturbances.Count and var tenants]
                 ? this with
@@ -210,6 +222,11 @@ sealed record Options
             : throw new FormatException(
                 $"Unknown workload {workload} for --only; use any of {string.Join(", ", KnownWorkloads)}."
             );
+
+    static CapacityPhase ParsePhase(string name) =>
+        Enum.TryParse<CapacityPhase>(name, ignoreCase: true, out var phase) && Enum.IsDefined(phase)
+            ? phase
+            : throw new FormatException($"Unknown phase {name} for --phases.");
 
     static int[] Numbers(string value) => [.. value.Split(',').Select(n => int.Parse(n, CultureInfo.InvariantCulture))];
 

@@ -61,6 +61,8 @@ try
         Console.WriteLine(await new EnduranceBenchmark(options, options.Keys[0]).RunAsync(stop.Token));
     else if (options.Keys.Count > 0)
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
+    if (options.Gigabytes > 0)
+        Console.WriteLine(await CapacityBenchmark.RunAsync(options, stop.Token));
 }
 catch (Exception e)
     when (e

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using Grpc.Core;
@@ -150,6 +152,24 @@ public sealed partial class MemberProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the process accepts connections on the client port or has exited.</summary>
+    public async Task WaitUntilListeningAsync(CancellationToken cancellationToken)
+    {
+        for (; IsRunning; await Task.Delay(10, cancellationToken))
+        {
+            using var client = new TcpClient();
+            try
+            {
+                await client.ConnectAsync(IPAddress.Loopback, ClientPort, cancellationToken);
+                return;
+            }
+            catch (SocketException)
+            {
+                // The process is still starting.
+            }
+        }
+    }
+
     public Task<StatusResponse> StatusAsync(CancellationToken cancellationToken = default) =>
         new Maintenance.MaintenanceClient(Channel)
             .StatusAsync(
@@ -212,10 +232,15 @@ public sealed partial class MemberProcess : IAsyncDisposable
     }
 
     /// <summary>Returns the current resident set size (VmRSS) in bytes.</summary>
-    public long ResidentBytes()
+    public long ResidentBytes() => StatusBytes("VmRSS:");
+
+    /// <summary>Returns the peak resident set size (VmHWM) in bytes.</summary>
+    public long PeakResidentBytes() => StatusBytes("VmHWM:");
+
+    long StatusBytes(string field)
     {
         var line = File.ReadLines($"/proc/{ProcessId}/status")
-            .First(l => l.StartsWith("VmRSS:", StringComparison.Ordinal));
+            .First(l => l.StartsWith(field, StringComparison.Ordinal));
         return long.Parse(
                 line.Split(':')[1].Replace("kB", "", StringComparison.Ordinal).Trim(),
                 CultureInfo.InvariantCulture
