@@ -11,7 +11,7 @@ sealed record Options
         alternating rounds. The results and ratios are printed to standard output as Markdown.
 
         Options:
-          --quick               Run one short round of each workload (about 2 minutes).
+          --quick               Run one short round of each workload (about 3 minutes).
           --only A,B            Workloads to run: start, put, cas, get, range, watch, memory, idle, burst
                                 (default: all). The workload idle requires ../shared/kube.
           --members N,M         Cluster sizes (default: 3).
@@ -19,7 +19,7 @@ sealed record Options
           --targets A,B         Products to measure (default: etcd,store).
           --baseline PATH       Compare the store with this store binary instead of etcd. With --tenants, also compare
                                 the throughput without tenants.
-          --plaintext           Switch off TLS, which otherwise protects clients and peers with client certificates.
+          --plaintext           Switch off client and peer TLS for the workloads, --pauses and --kubernetes.
           --seconds S           Duration of one round, in seconds (default: 2).
           --rounds N            Number of rounds per product (default: 2).
           --warm S              Warm-up time per cluster, in seconds (default: 10).
@@ -40,10 +40,11 @@ sealed record Options
                                 has run, the next run with the same size continues with the existing data.
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
-                                (about 5 minutes). Includes --large-commands.
+                                (about 7 minutes). Includes --large-commands.
           --large-commands      Measure how long writes stall while one request deletes or restores 200000 keys, or
-                                revokes their lease (about 1 minute).
-          --large-command-keys N  Like --large-commands, but with N keys.
+                                revokes their lease (about 1 minute per product).
+          --large-command-keys N
+                                Like --large-commands, but with N keys.
           --revisions N         Like --pauses, but with N revisions and without --large-commands.
           --kubernetes          Measure the latency of a real kube-apiserver, and the CPU time and memory of its
                                 three members (about 3 minutes). Requires ../shared/kube.
@@ -51,7 +52,7 @@ sealed record Options
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
           --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).
           --scale               Run the workloads and all long benchmarks, with --keys 1000000,10000000 (about
-                                45 minutes and 40 GB of disk space).
+                                50 minutes and 40 GB of disk space).
 
         Environment:
           STORE_BIN             Path of the store binary (default: out/store/store).

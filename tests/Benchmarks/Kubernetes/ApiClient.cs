@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -59,25 +58,12 @@ sealed class ApiClient : IDisposable
         return ParseList(await SendAsync(HttpMethod.Get, path + query, null, stop));
     }
 
-    /// <summary>Opens a watch for the changes from now on. Read it with <see cref="ReadEventsAsync"/>.</summary>
-    public async Task<Stream> WatchAsync(string path, CancellationToken stop)
-    {
-        var version = (await ListAsync(path, limit: 1, "", stop)).ResourceVersion;
-        return await http.GetStreamAsync($"{path}?watch=true&resourceVersion={version}", stop);
-    }
+    /// <summary>Opens a watch, in which each event is preceded by its length in four big-endian bytes.</summary>
+    public Task<Stream> WatchAsync(string path, string version, CancellationToken stop) =>
+        http.GetStreamAsync($"{path}?watch=true&resourceVersion={version}", stop);
 
-    /// <summary>Passes each event to the handler until the token is canceled or the stream fails.</summary>
-    public static async Task ReadEventsAsync(Stream watch, MessageHandler handler, CancellationToken stop)
-    {
-        var buffer = new byte[64 << 10];
-        while (true)
-        {
-            await watch.ReadExactlyAsync(buffer.AsMemory(0, sizeof(int)), stop);
-            var length = BinaryPrimitives.ReadInt32BigEndian(buffer);
-            await watch.ReadExactlyAsync(buffer.AsMemory(0, length), stop);
-            handler(buffer.AsSpan(0, length));
-        }
-    }
+    /// <summary>Returns an object without its four-byte prefix and its envelope.</summary>
+    public static ReadOnlySpan<byte> Unwrap(ReadOnlySpan<byte> encoded) => ProtobufReader.ContentOf(encoded[4..], 2);
 
     public void Dispose() => http.Dispose();
 
@@ -94,13 +80,10 @@ sealed class ApiClient : IDisposable
             );
     }
 
-    /// <summary>
-    /// Reads a response, which has a four-byte prefix and an envelope with the list in field 2. The list has its
-    /// metadata in field 1 and its items in field 2.
-    /// </summary>
+    /// <summary>Reads a list, which has its metadata in field 1 and its items in field 2.</summary>
     static ListPage ParseList(ReadOnlySpan<byte> body)
     {
-        var list = ProtobufReader.ContentOf(body[4..], 2);
+        var list = Unwrap(body);
         var items = 0;
         for (var reader = new ProtobufReader(list); reader.Next(); )
             items += reader.Field == 2 ? 1 : 0;

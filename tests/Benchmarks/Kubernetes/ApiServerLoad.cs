@@ -9,8 +9,8 @@ namespace Benchmarks;
 sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
 {
     /// <summary>
-    /// Kubernetes 1.34 answers all lists, including paginated ones, from its watch cache, and only asks the storage for
-    /// the current revision. Without the cache for PodTemplates, their lists show the cost of reading the storage.
+    /// Kubernetes 1.34 serves even paginated lists from its watch cache, and reads only the current revision from the
+    /// storage. Without the cache for PodTemplates, their lists show the cost of reading the storage.
     /// </summary>
     public const string ApiServerFlag = "--watch-cache-sizes=podtemplates#0";
 
@@ -36,6 +36,7 @@ sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
     /// <summary>The CPU time of all members in those rounds.</summary>
     public TimeSpan Cpu { get; private set; }
     public TimeSpan Elapsed { get; private set; }
+    public int ResumedWatches { get; private set; }
 
     /// <summary>The kinds of latency, in the order in which they are reported.</summary>
     public IEnumerable<string> Kinds => Requests.Select(request => request.Kind).Append(Delivery);
@@ -73,7 +74,7 @@ sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
         return (await client.ListAsync(Listed, 0, "", stop)).Bytes / Objects;
     }
 
-    public void Reset() => (Latencies, Cpu, Elapsed) = (new(), default, default);
+    public void Reset() => (Latencies, Cpu, Elapsed, ResumedWatches) = (new(), default, default, 0);
 
     /// <summary>Sends requests for the duration, and waits for all responses and watch events.</summary>
     /// <param name="seed">Determines the arrival times and the objects.</param>
@@ -82,12 +83,14 @@ sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
     public async Task RunRoundAsync(TimeSpan duration, int seed, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var streams = await Task.WhenAll(Enumerable.Range(0, Watchers).Select(_ => client.WatchAsync("pods", stop)));
-        var (started, cpu, events) = (Stopwatch.GetTimestamp(), Target.Cpu(), 0);
-        writes = 0;
-        var watching = Task.WhenAny(streams.Select(watch => ApiClient.ReadEventsAsync(watch, Record, end.Token)));
+        var version = (await client.ListAsync("pods", limit: 1, "", stop)).ResourceVersion;
+        (writes, var events) = (0, 0);
+        var watchers = Enumerable.Range(0, Watchers).Select(_ => new PodWatcher(client, version, Record)).ToList();
+        var watching = Task.WhenAny(watchers.Select(watcher => watcher.RunAsync(end.Token)));
         try
         {
+            await Task.WhenAny(watching, Task.WhenAll(watchers.Select(watcher => watcher.Opened)));
+            var (started, cpu) = (Stopwatch.GetTimestamp(), Target.Cpu());
             await SendAsync(duration, new(seed), stop);
             while (Volatile.Read(ref events) < writes * Watchers)
             {
@@ -98,17 +101,16 @@ sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
                 await Task.Delay(10, stop);
             }
             (Cpu, Elapsed) = (Cpu + Target.Cpu() - cpu, Elapsed + Stopwatch.GetElapsedTime(started));
+            ResumedWatches += watchers.Sum(watcher => watcher.Resumptions);
         }
         finally
         {
             await end.CancelAsync();
-            foreach (var watch in streams)
-                await watch.DisposeAsync();
         }
 
-        void Record(ReadOnlySpan<byte> change)
+        void Record(ReadOnlySpan<byte> pod)
         {
-            Latencies.Record(Delivery, Pods.SentAt(change));
+            Latencies.Record(Delivery, Pods.SentAt(pod));
             Interlocked.Increment(ref events);
         }
     }

@@ -33,7 +33,7 @@ sealed class KubernetesBenchmark(Options options) : IAsyncDisposable
             foreach (var load in round % 2 == 0 ? loads : Enumerable.Reverse(loads))
             {
                 await load.RunRoundAsync(6 * options.MeasurementDuration, seed: round, cancellationToken);
-                Log($"{load.Target.Contender}: {load.Latencies}");
+                Log($"{load.Target.Contender}: {load.Latencies}, resumed watches: {load.ResumedWatches}");
             }
         }
         foreach (var plane in planes)
