@@ -4,6 +4,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Grpc.Net.Client.Configuration;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -15,8 +16,21 @@ namespace EndToEnd.Tests;
 /// </summary>
 sealed class WritingClient : IAsyncDisposable
 {
-    /// <summary>The connect timeout for calls that are not retried. A TLS handshake can be slow under load.</summary>
-    static readonly TimeSpan SingleAttemptTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>The deadline of a call outside the write loop, including its retries.</summary>
+    static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Retries as etcd's client does. A member closes a connection if the TLS handshake takes five seconds, which
+    /// happens when the pods leave this process no CPU time. A Service can also lead to a pod that has just stopped.
+    /// </summary>
+    static readonly RetryPolicy RetryUnavailable = new()
+    {
+        MaxAttempts = 5,
+        InitialBackoff = TimeSpan.FromSeconds(1),
+        MaxBackoff = TimeSpan.FromSeconds(4),
+        BackoffMultiplier = 2,
+        RetryableStatusCodes = { StatusCode.Unavailable },
+    };
 
     readonly TimeSpan writeTimeout;
     readonly Func<SocketsHttpHandler> dial;
@@ -81,14 +95,14 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>Writes large values until the store runs out of space.</summary>
     public async Task FillAsync()
     {
-        using var writer = Connect(SingleAttemptTimeout);
+        using var writer = ConnectWithRetries();
         var large = new PutRequest { Value = ByteString.CopyFrom(new byte[1 << 20]) };
         for (var n = 0; ; n++)
         {
             large.Key = ByteString.CopyFromUtf8($"large/{n}");
             try
             {
-                await new KV.KVClient(writer).PutAsync(large, deadline: DateTime.UtcNow.AddSeconds(30));
+                await new KV.KVClient(writer).PutAsync(large, deadline: DateTime.UtcNow + CallTimeout);
             }
             catch (RpcException full) when (full.StatusCode == StatusCode.ResourceExhausted)
             {
@@ -116,9 +130,9 @@ sealed class WritingClient : IAsyncDisposable
     public async Task AssertNoWritesLostAsync()
     {
         var expected = acknowledged.ToArray();
-        using var reader = Connect(SingleAttemptTimeout);
+        using var reader = ConnectWithRetries();
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8("w/"), RangeEnd = ByteString.CopyFromUtf8("w0") };
-        var response = await new KV.KVClient(reader).RangeAsync(all, deadline: DateTime.UtcNow.AddSeconds(30));
+        var response = await new KV.KVClient(reader).RangeAsync(all, deadline: DateTime.UtcNow + CallTimeout);
         var found = response.Kvs.ToDictionary(kv => kv.Key.ToStringUtf8(), kv => kv, StringComparer.Ordinal);
         foreach (var (key, revision) in expected)
         {
@@ -136,10 +150,10 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>Returns the Raft term of a member behind the Service. The term increases with each election.</summary>
     public async Task<ulong> TermAsync()
     {
-        using var reader = Connect(SingleAttemptTimeout);
+        using var reader = ConnectWithRetries();
         var status = await new Maintenance.MaintenanceClient(reader).StatusAsync(
             new StatusRequest(),
-            deadline: DateTime.UtcNow.AddSeconds(10)
+            deadline: DateTime.UtcNow + CallTimeout
         );
         return status.RaftTerm;
     }
@@ -214,11 +228,25 @@ sealed class WritingClient : IAsyncDisposable
         }
     }
 
-    /// <param name="connectTimeout">The default is short, so that the write loop soon skips a dead endpoint.</param>
-    GrpcChannel Connect(TimeSpan? connectTimeout = null)
+    /// <summary>Connects with a short timeout, so that the write loop soon skips a dead endpoint.</summary>
+    GrpcChannel Connect() => Connect(writeTimeout / 2, retries: null);
+
+    GrpcChannel ConnectWithRetries() =>
+        Connect(
+            CallTimeout / 4,
+            new()
+            {
+                MethodConfigs =
+                {
+                    new() { Names = { MethodName.Default }, RetryPolicy = RetryUnavailable },
+                },
+            }
+        );
+
+    GrpcChannel Connect(TimeSpan connectTimeout, ServiceConfig? retries)
     {
         var handler = dial();
-        (handler.ConnectTimeout, handler.UseProxy) = (connectTimeout ?? writeTimeout / 2, false);
+        (handler.ConnectTimeout, handler.UseProxy) = (connectTimeout, false);
         return GrpcChannel.ForAddress(
             endpoint,
             new GrpcChannelOptions
@@ -226,6 +254,7 @@ sealed class WritingClient : IAsyncDisposable
                 HttpHandler = handler,
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = null,
+                ServiceConfig = retries,
             }
         );
     }
