@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using Benchmarks;
+using Google.Protobuf;
 using LocalCluster;
+using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -36,8 +38,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await FillAsync(cluster[0]);
-        using var bad = Attack(cluster[0], AllKinds, TimeSpan.FromMinutes(2));
-        await Task.Delay(TimeSpan.FromSeconds(1), Token);
+        using var bad = await AttackUntilThrottledAsync(cluster[0], AllKinds);
         var (puts, gets) = RunNormalLoad(cluster[0], Duration);
         Assert.False(bad.HasExited, "the abusive clients exited too early");
         bad.Kill();
@@ -66,9 +67,9 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await FillAsync(cluster[0]);
-        using var bad = Attack(cluster[0], "read", TimeSpan.FromMinutes(2));
-        await Task.Delay(TimeSpan.FromSeconds(3), Token);
+        using var bad = await AttackUntilThrottledAsync(cluster[0], "read");
         var read = await ReadAllAsync(cluster[0], TimeSpan.FromSeconds(30));
+        output.WriteLine(read);
         Assert.False(bad.HasExited, "the abusive client exited too early");
         bad.Kill();
         Assert.EndsWith(" s", read, StringComparison.Ordinal);
@@ -151,15 +152,38 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Starts the abusive clients at the lowest CPU priority, so that only their effect on the member is measured.
+    /// Starts the abusive clients and waits until the member queues their requests. They run at normal priority,
+    /// because otherwise a busy machine would not run them at all.
     /// </summary>
-    static Process Attack(MemberProcess member, string kinds, TimeSpan time) =>
+    static async Task<Process> AttackUntilThrottledAsync(MemberProcess member, string kinds)
+    {
+        using var http = new HttpClient();
+        var before = await QueuedAsync();
+        var bad = Attack(member, kinds, TimeSpan.FromMinutes(5), niceness: 0);
+        while (await QueuedAsync() == before)
+        {
+            Assert.False(bad.HasExited, "the member queued no request of the abusive clients");
+            await Task.Delay(100, Token);
+        }
+        return bad;
+
+        async Task<string> QueuedAsync() =>
+            (await http.GetStringAsync(new Uri($"{member.ClientUrl}/metrics"), Token))
+                .Split('\n')
+                .Single(line => line.StartsWith("storecluster_requests_queued_total", StringComparison.Ordinal));
+    }
+
+    /// <summary>
+    /// Starts the abusive clients. At the default priority, which is the lowest, only their effect on the member is
+    /// measured.
+    /// </summary>
+    static Process Attack(MemberProcess member, string kinds, TimeSpan time, int niceness = 19) =>
         Shell.Start(
             new ProcessStartInfo(
                 "nice",
                 [
                     "-n",
-                    "19",
+                    $"{niceness}",
                     Path.Combine(Binaries.RepositoryRoot, "tests/Benchmarks/bin/Release/net10.0/Benchmarks"),
                     "attack",
                     $"{member.ClientPort}",
@@ -202,8 +226,8 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         using var timeout = new CancellationTokenSource(within);
         try
         {
-            var kv = new Store.Protocol.Etcdserverpb.KV.KVClient(member.Channel);
-            var all = Google.Protobuf.ByteString.CopyFrom(0);
+            var kv = new KV.KVClient(member.Channel);
+            var all = ByteString.CopyFrom(0);
             await kv.RangeAsync(new() { Key = all, RangeEnd = all }, cancellationToken: timeout.Token);
             return $"{Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s";
         }
@@ -215,34 +239,24 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     static async Task FillAsync(MemberProcess member)
     {
-        var kv = new Store.Protocol.Etcdserverpb.KV.KVClient(member.Channel);
-        var value = new byte[ValueBytes];
-        for (var key = 0; key < Values; key += Batch)
+        await PutAllAsync(member, Keys.CreateMany("large", Values), ValueBytes);
+        await PutAllAsync(member, GetWorkload.StoredKeys, Keys.ValueBytes);
+    }
+
+    static async Task PutAllAsync(MemberProcess member, byte[][] keys, int valueBytes)
+    {
+        foreach (var batch in keys.Chunk(Batch))
         {
-            var txn = new Store.Protocol.Etcdserverpb.TxnRequest();
-            for (var i = key; i < key + Batch; i++)
+            var puts = batch.Select(key => new RequestOp
             {
-                Random.Shared.NextBytes(value);
-                txn.Success.Add(
-                    new Store.Protocol.Etcdserverpb.RequestOp
-                    {
-                        RequestPut = new()
-                        {
-                            Key = Google.Protobuf.ByteString.CopyFromUtf8($"large-{i}"),
-                            Value = Google.Protobuf.ByteString.CopyFrom(value),
-                        },
-                    }
-                );
-            }
-            await kv.TxnAsync(txn, cancellationToken: Token);
+                RequestPut = new()
+                {
+                    Key = ByteString.CopyFrom(key),
+                    Value = ByteString.CopyFrom(Keys.Value(Random.Shared, valueBytes)),
+                },
+            });
+            await new KV.KVClient(member.Channel).TxnAsync(new() { Success = { puts } }, cancellationToken: Token);
         }
-        using var loop = new LoadLoop(
-            [new IPEndPoint(IPAddress.Loopback, member.ClientPort)],
-            new StoredWorkload(GetWorkload.StoredKeys),
-            1,
-            Streams
-        );
-        loop.Fill(GetWorkload.StoredKeys.Length);
     }
 
     /// <summary>Accumulates the results of one request type over all rounds.</summary>
@@ -277,24 +291,5 @@ public sealed class BadClientsTests(ITestOutputHelper output)
             Puts.Add(round.Puts);
             Gets.Add(round.Gets);
         }
-    }
-
-    /// <summary>Writes each key once.</summary>
-    sealed class StoredWorkload(byte[][] keys) : IWorkload
-    {
-        readonly byte[] value = Keys.Value(new Random(7));
-        int next;
-
-        public string Path => "/etcdserverpb.KV/Put";
-
-        public int Write(int slot, Span<byte> to)
-        {
-            var message = new ProtobufWriter(to);
-            message.Bytes(1, keys[next++]);
-            message.Bytes(2, value);
-            return message.Length;
-        }
-
-        public bool Accept(int slot, ReadOnlySpan<byte> head, int length) => length > 0;
     }
 }
