@@ -73,6 +73,7 @@ soak: export CONNECTION_BURST ?= 8000
 soak: export TLS_ROTATIONS ?= 30
 soak: export CRASH_STRIDE ?= 1
 soak: export STALE_VIEW_SEEDS ?= 20
+soak: export DRIFT_STRIDE ?= 1
 soak: export FLEET ?= 200
 soak: export FLEET_REST_SECONDS ?= 600
 soak: export SPEC_WALKS ?= 50

@@ -11,18 +11,26 @@ static class Repository
     public static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
     /// <summary>All projects by name, each with its direct project and package references.</summary>
-    public static readonly IReadOnlyDictionary<string, Project> Projects = Directory
-        .EnumerateFiles(Root, "*.csproj", SearchOption.AllDirectories)
-        .Where(IsSource)
+    public static readonly IReadOnlyDictionary<string, Project> Projects = SourceFiles("*.csproj")
         .Select(Project.Read)
         .ToDictionary(project => project.Name, StringComparer.Ordinal);
 
-    public static IEnumerable<string> SourceFiles(string pattern) =>
-        Directory.EnumerateFiles(Root, pattern, SearchOption.AllDirectories).Where(IsSource);
+    /// <summary>Finds files without entering build output, which builds and tests change concurrently.</summary>
+    /// <param name="directory">The directory to search, or <c>null</c> for the whole repository.</param>
+    public static IEnumerable<string> SourceFiles(string pattern, string? directory = null) =>
+        Directory
+            .EnumerateFiles(directory ?? Root, pattern)
+            .Where(IsSource)
+            .Concat(
+                Directory
+                    .EnumerateDirectories(directory ?? Root)
+                    .Where(IsSource)
+                    .SelectMany(child => SourceFiles(pattern, child))
+            );
 
     public static string Relative(string path) => Path.GetRelativePath(Root, path);
 
-    public static bool IsSource(string path) =>
+    static bool IsSource(string path) =>
         !Path.GetRelativePath(Root, path)
             .Split(Path.DirectorySeparatorChar)
             .Any(part => part is "bin" or "obj" or "out" or ".git" or "node_modules");
@@ -52,8 +60,7 @@ sealed record Project(
 
     public string DirectoryPath => System.IO.Path.GetDirectoryName(Path)!;
 
-    public IEnumerable<string> SourceFiles =>
-        Directory.EnumerateFiles(DirectoryPath, "*.cs", SearchOption.AllDirectories).Where(Repository.IsSource);
+    public IEnumerable<string> SourceFiles => Repository.SourceFiles("*.cs", DirectoryPath);
 
     public static Project Read(string path)
     {

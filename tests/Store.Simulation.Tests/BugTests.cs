@@ -11,7 +11,19 @@ public sealed class BugTests
 {
     const int MaxSeeds = 600;
 
-    public static TheoryData<Bug> Bugs => [.. Enum.GetValues<Bug>().Where(bug => bug != Bug.None)];
+    /// <summary>The bugs that take the most seeds to detect, which only <c>make soak</c> searches for.</summary>
+    static readonly Bug[] Rare =
+    [
+        Bug.ProposeInLaterTerm,
+        Bug.SnapshotOutlivesTerm,
+        Bug.OnlyResponsesInReverse,
+        Bug.ForgetTrimmedSpans,
+    ];
+
+    public static IEnumerable<TheoryDataRow<Bug>> Bugs =>
+        Enum.GetValues<Bug>()
+            .Where(bug => bug != Bug.None)
+            .Select(bug => new TheoryDataRow<Bug>(bug) { Explicit = Rare.Contains(bug) });
 
     [Theory]
     [MemberData(nameof(Bugs))]

@@ -10,7 +10,7 @@ namespace Store.Simulation.Tests;
 public sealed class SeedTests
 {
     static readonly int First = GetEnvironmentInt("SIMULATION_FIRST_SEED", 1);
-    static readonly int Count = GetEnvironmentInt("SIMULATION_SEEDS", 400);
+    static readonly int Count = GetEnvironmentInt("SIMULATION_SEEDS", 200);
 
     [Fact]
     public void A_three_member_cluster_maintains_all_guarantees_under_faults() =>

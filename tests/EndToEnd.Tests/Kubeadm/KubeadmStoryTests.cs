@@ -11,20 +11,30 @@ public sealed class KubeadmStoryTests(ITestOutputHelper output)
     static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public Task A_cluster_migrates_upgrades_restores_a_namespace_and_returns_to_etcd() =>
+    public Task A_cluster_migrates_restores_a_namespace_and_returns_to_etcd() =>
         MigratingCluster.UseAsync(output, async cluster =>
         {
             await RejectBadInputAsync(cluster);
             await MigrateAsync(cluster);
-            var upgraded = await UpgradeAsync(cluster);
-            if (cluster.Hosts is [_, .., var last])
-                await ReplaceAsync(cluster, last, upgraded);
             await RestoreNamespaceAsync(cluster.First);
-            await cluster.VerifyAsync(upgraded.Name);
+            await cluster.VerifyAsync(cluster.Image.Name);
 
             await cluster.RunAsync(MigratingCluster.Rollback);
             await cluster.VerifyAsync(MigratingCluster.Etcd);
             await cluster.First.RunAsync("helm -n shop upgrade shop ./shop --set color=green");
+        });
+
+    [Fact(Explicit = true)]
+    public Task A_migrated_cluster_is_upgraded_replaces_a_host_and_returns_to_etcd() =>
+        MigratingCluster.UseAsync(output, async cluster =>
+        {
+            await MigrateAsync(cluster);
+            var upgraded = await UpgradeAsync(cluster);
+            if (cluster.Hosts is [_, .., var last])
+                await ReplaceAsync(cluster, last, upgraded);
+
+            await cluster.RunAsync(MigratingCluster.Rollback);
+            await cluster.VerifyAsync(MigratingCluster.Etcd);
         });
 
     static async Task RejectBadInputAsync(MigratingCluster cluster)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using k8s;
 using k8s.Autorest;
+using k8s.Models;
 using LocalCluster;
 using Xunit;
 
@@ -47,6 +48,21 @@ static class Kubectl
         catch (Exception failure) when (failure is HttpOperationException or HttpRequestException)
         {
             throw new InvalidOperationException($"{plural}/{name}: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>
+    /// Reads a pod in the default namespace without starting kubectl. Returns <c>null</c> if the request fails.
+    /// </summary>
+    public static async Task<V1Pod?> FindPodAsync(string name)
+    {
+        try
+        {
+            return await Server.Value.CoreV1.ReadNamespacedPodAsync(name, "default", cancellationToken: Cancellation);
+        }
+        catch (Exception failure) when (failure is HttpOperationException or HttpRequestException)
+        {
+            return null;
         }
     }
 

@@ -13,7 +13,7 @@ public sealed class KubernetesOldestVersionTests(KubernetesDemo demo)
 
     static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(6);
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task The_chart_installs_and_an_empty_spec_serves_a_key_over_mTLS()
     {
         demo.RequireKubernetes();

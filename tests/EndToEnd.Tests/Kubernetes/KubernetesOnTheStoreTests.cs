@@ -17,7 +17,7 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
     /// </summary>
     const int MaxKills = 3;
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Kubernetes_on_three_members_passes_its_self_test_while_the_leader_is_killed()
     {
         var stop = TestContext.Current.CancellationToken;

@@ -29,7 +29,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Edits_to_every_mutable_field_of_every_child_object_are_reverted()
+    public async Task Edits_to_the_mutable_fields_of_every_child_object_are_reverted()
     {
         plane.Require();
         foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })
@@ -143,7 +143,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     }
 
     /// <summary>
-    /// Edits every field of the cluster's objects of one kind, and returns the number of edits that were reverted.
+    /// Edits the fields of the cluster's objects of one kind, and returns the number of edits that were reverted.
     /// </summary>
     async Task<int> EditAllAsync<T>(string cluster)
         where T : class, IKubernetesObject<V1ObjectMeta>
@@ -154,7 +154,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         {
             var edits = Edits<T>(cluster, item.Name());
             var stopwatch = Stopwatch.StartNew();
-            unchanged.AddRange((await edits.EditEveryFieldAsync()).Select(field => item.Name() + field));
+            unchanged.AddRange((await edits.EditFieldsAsync()).Select(field => item.Name() + field));
             output.WriteLine(
                 $"{typeof(T).Name} {item.Name()}: {edits.RevertedCount} edits reverted in {stopwatch.Elapsed}"
             );

@@ -30,6 +30,9 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         "nodePort",
     ];
 
+    /// <summary>The distance between the edited fields. Each edit waits for a reconcile.</summary>
+    static readonly int Stride = int.TryParse(Environment.GetEnvironmentVariable("DRIFT_STRIDE"), out var n) ? n : 6;
+
     JsonObject? original;
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -43,13 +46,13 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     public int RevertedCount { get; private set; }
 
     /// <summary>
-    /// Changes and removes every field in turn. Returns the fields for which the API server rejected or ignored every
-    /// change.
+    /// Changes and removes the fields in turn, which is every field in <c>make soak</c>. Returns the fields for which
+    /// the API server rejected or ignored every change.
     /// </summary>
-    public async Task<IReadOnlyList<string>> EditEveryFieldAsync()
+    public async Task<IReadOnlyList<string>> EditFieldsAsync()
     {
         var immutable = new List<string>();
-        foreach (var (field, value) in Leaves(await ReadAsync(), ""))
+        foreach (var (field, value) in Leaves(await ReadAsync(), "").Where((_, index) => index % Stride == 0))
         {
             var changed = false;
             foreach (var other in OtherValues(value))

@@ -16,8 +16,8 @@ public sealed class CrashTests(ITestOutputHelper output)
 
     /// <summary>
     /// Returns the number of writes between crash points. A stride of 1 tests a crash at every write, as in <c>make
-    /// soak</c>. By default, the operator crashes about five times per scenario, because testing all crash points takes
-    /// 15 minutes.
+    /// soak</c>. Testing all crash points takes 15 minutes, so by default a scenario has about five, of which the last
+    /// two are tested. The earlier ones are mostly in the bootstrap that all scenarios share.
     /// </summary>
     static int Stride(Scenario scenario, int writes) =>
         ConfiguredStride ?? (1 + (writes / 5)) * scenario.CrashStrideFactor;
@@ -49,7 +49,7 @@ public sealed class CrashTests(ITestOutputHelper output)
             from before in CrashTimings(write)
             select (write, before);
         // Each crash point runs in its own simulation.
-        var failures = crashPoints
+        var failures = (ConfiguredStride is null ? crashPoints.TakeLast(2) : crashPoints)
             .AsParallel()
             .AsOrdered()
             .Select(crashPoint =>

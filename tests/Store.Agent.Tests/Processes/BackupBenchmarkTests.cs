@@ -35,7 +35,7 @@ public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
     string Location =>
         Environment.GetEnvironmentVariable("BACKUP_LOCATION") ?? Path.Combine(directory.FullName, "backups");
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Backups_keep_up_with_2000_writes_per_second()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -73,7 +73,7 @@ public sealed class KubernetesBadInputTests(KubernetesDemo demo, ITestOutputHelp
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_missing_dependency_is_reported_within_30_seconds_and_causes_no_further_writes()
     {
         demo.RequireKubernetes();

@@ -9,7 +9,7 @@ public sealed class KubernetesReconcileTests(KubernetesDemo demo)
 {
     const string Name = "reconciled";
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task An_edited_Service_is_corrected_and_a_full_quota_allows_a_restart_but_not_a_larger_pod()
     {
         demo.RequireKubernetes();

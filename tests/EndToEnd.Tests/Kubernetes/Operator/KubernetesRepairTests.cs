@@ -30,7 +30,7 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
         Assert.Equal(3, StoreClusterFixture.Members(await StoreClusterFixture.StatusAsync()).Count);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public Task Scaling_to_five_members_and_back_to_three_loses_no_writes() =>
         cluster.RunUnderWriteLoadAsync(output, async () =>
         {
@@ -46,7 +46,7 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
         });
 
     [Fact]
-    public Task The_plugin_runs_etcdctl_transfers_leadership_restarts_and_replaces_a_member() =>
+    public Task The_plugin_runs_etcdctl_transfers_leadership_and_replaces_a_member() =>
         cluster.RunUnderWriteLoadAsync(output, async () =>
         {
             await PluginAsync("etcdctl", "--", "put", "greeting", "hello");
@@ -58,16 +58,20 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
             await PluginAsync("transfer-leader", follower);
             Assert.Equal(follower, (await StoreClusterFixture.StatusAsync()).GetProperty("leader").GetString());
 
-            var pods = await PodUidsAsync();
-            await PluginAsync("restart");
-            Assert.Empty(pods.Intersect(await PodUidsAsync()));
-
             await PluginAsync("replace-member", follower, "--yes");
             Assert.DoesNotContain(follower, StoreClusterFixture.Members(await StoreClusterFixture.StatusAsync()));
             await StoreClusterFixture.UntilAsync("three ready members", status =>
                 StoreClusterFixture.IsReadyWith(status, 3)
             );
             Assert.Equal("greeting\nhello\n", await PluginAsync("etcdctl", "--", "get", "greeting"));
+        });
+
+    [Fact(Explicit = true)]
+    public Task The_plugin_restarts_all_members() => cluster.RunUnderWriteLoadAsync(output, async () =>
+        {
+            var pods = await PodsAsync("metadata.uid");
+            await PluginAsync("restart");
+            Assert.Empty(pods.Intersect(await PodsAsync("metadata.uid")));
         });
 
     async Task<string> PluginAsync(string verb, params string[] arguments)
@@ -83,12 +87,6 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
         );
         output.WriteLine($"{verb}: {result}");
         return result.Succeeded().Output;
-    }
-
-    static async Task<string[]> PodUidsAsync()
-    {
-        var members = $"--selector=storecluster.io/cluster={StoreClusterFixture.Name}";
-        return (await Kubectl.RunAsync("get", "pods", members, "-o", "jsonpath={.items[*].metadata.uid}")).Split(' ');
     }
 
     [Fact]
@@ -284,20 +282,13 @@ public sealed class KubernetesRepairTests(KubernetesDemo demo, StoreClusterFixtu
         var responses = 0;
         while (!stop.IsCancellationRequested)
         {
-            var pod = await Kubectl.TryAsync(
-                "get",
-                "pod",
-                $"{member}-0",
-                "-o",
-                "jsonpath={.metadata.uid} {.status.podIP}"
-            );
             if (
-                pod.ExitCode == 0
-                && pod.Output.Split(' ') is [var uid, { Length: > 0 } address]
-                && uid != formerPod
+                await Kubectl.FindPodAsync($"{member}-0") is { Status.PodIP: { Length: > 0 } address } pod
+                && pod.Metadata.Uid != formerPod
                 && await IsServingAsync(endpoint.ForPod(address))
             )
                 responses++;
+            await Task.Delay(TimeSpan.FromMilliseconds(100), Cancellation);
         }
         return responses;
     }

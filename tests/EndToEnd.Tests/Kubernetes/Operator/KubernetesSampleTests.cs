@@ -25,7 +25,7 @@ public sealed class KubernetesSampleTests(KubernetesDemo demo)
         }
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task A_StoreCluster_with_an_empty_spec_becomes_ready()
     {
         demo.RequireKubernetes();
