@@ -22,12 +22,13 @@ sealed class EnduranceResults(int keys)
     {
         var stalls = Writes.During(Measured);
         var resident = Members.Max(member => member.Samples.Max(sample => sample.ResidentBytes));
+        var cores = Members.Sum(member => Cores(member.Samples[0], member.Samples[^1]));
         var text = new StringBuilder(
             $"""
 
             Members: {Members.Count}, with {keys:N0} keys, for {Measured.Duration.TotalMinutes:0.#} minutes.
             Puts: {Describe(Puts!)}. Reads: {Describe(Reads!)}.
-            Compactions: {Compactions}. Highest resident memory: {resident >> 20:N0} MiB.
+            Compactions: {Compactions}. Highest resident memory: {resident >> 20:N0} MiB. Cores in use: {cores:F2}.
 
             | interval without | longest, ms | above {Goal.TotalMilliseconds} ms | result |
             |---|---|---|---|
@@ -59,6 +60,9 @@ sealed class EnduranceResults(int keys)
         );
 
     string Summary(Gaps gaps) => $"{Longest(gaps.During(Measured))} | {AboveGoal(gaps.During(Measured))}";
+
+    static double Cores(MemberSample first, MemberSample last) =>
+        (last.Cpu - first.Cpu) / Stopwatch.GetElapsedTime(first.Taken.End, last.Taken.End);
 
     static int AboveGoal(Period[] gaps) => gaps.Count(gap => gap.Duration > Goal);
 

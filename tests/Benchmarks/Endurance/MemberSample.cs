@@ -20,6 +20,7 @@ sealed class MemberSample
     /// <summary>The time during which the metrics were read.</summary>
     public Period Taken { get; private set; }
     public long ResidentBytes { get; private set; }
+    public TimeSpan Cpu { get; private set; }
 
     public static async Task<MemberSample> TakeAsync(MemberProcess member, HttpClient http, CancellationToken stop)
     {
@@ -29,6 +30,7 @@ sealed class MemberSample
         {
             Taken = new(started, Stopwatch.GetTimestamp()),
             ResidentBytes = member.ResidentBytes(),
+            Cpu = member.Cpu(),
         };
         foreach (var line in page.AsSpan().EnumerateLines())
             sample.Add(line);
