@@ -31,7 +31,7 @@ public sealed partial class Replica
     /// <summary>The pending requests that have been submitted to the Raft core and not applied yet.</summary>
     IEnumerable<ulong> InFlight =>
         pending
-            .Ids.Except([.. proposalIds, .. locked, slicedRequest])
+            .Ids.Except([.. proposalIds, .. locked, .. sliced])
             .Except(changes.Select(waiting => waiting.Change.RequestId));
 
     void OrphanProposals(Term ended)

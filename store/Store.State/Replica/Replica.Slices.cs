@@ -12,9 +12,10 @@ public sealed partial class Replica
     readonly List<ulong> locked = [];
 
     /// <summary>
-    /// The request of the latest sliced command. It stays pending although its entry has been applied.
+    /// The requests that stay pending although their entries have been applied, and so must never be proposed again.
+    /// There can be several, because a request whose response was lost to a snapshot waits until it times out.
     /// </summary>
-    ulong slicedRequest;
+    readonly HashSet<ulong> sliced = [];
 
     /// <summary>The index of the slice that this leader has in flight.</summary>
     LogIndex slicingUntil;
@@ -38,9 +39,13 @@ public sealed partial class Replica
         orphaned.Remove(id);
         undecidable.Remove(id);
         if (result.Error == StoreError.KeysLocked)
+        {
             locked.Add(id);
-        else
-            pending.Extend(slicedRequest = id, now);
+            return true;
+        }
+        if (sliced.Add(id))
+            sliced.RemoveWhere(earlier => !pending.Contains(earlier));
+        pending.Extend(id, now);
         return true;
     }
 

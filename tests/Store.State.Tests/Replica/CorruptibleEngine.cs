@@ -7,6 +7,8 @@ sealed class CorruptibleEngine : IKeyValueEngine
 
     public bool IsCorrupt { get; set; }
 
+    public MemoryEngine Fork() => engine.Fork();
+
     public long AllocatedBytes => engine.AllocatedBytes;
 
     public void Write(EngineBatch batch) => engine.Write(batch);

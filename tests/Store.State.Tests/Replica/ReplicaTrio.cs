@@ -112,6 +112,17 @@ sealed class ReplicaTrio
     /// <summary>Simulates a hung disk, so that further log writes of the replica never complete.</summary>
     public void HangDisk(Replica replica) => hanging.Add(replica.Status.Id);
 
+    /// <summary>Replaces the state of a replica that has fallen behind with a snapshot of the leader.</summary>
+    public void InstallSnapshot(Replica receiver)
+    {
+        var (leader, state) = (Leader.Status, Leader.State);
+        var snapshot = new SnapshotMetadata(state.Applied, state.AppliedTerm, state.Config);
+        var restored = StateMachine.Open(EngineOf(Leader).Fork(), new());
+        receiver.Receive(new Message.InstallSnapshot(leader.Id, receiver.Status.Id, leader.Term, snapshot));
+        Settle();
+        receiver.Restored(restored);
+    }
+
     public void Tick(int count = 1)
     {
         for (var i = 0; i < count; i++)

@@ -53,6 +53,33 @@ public sealed class SlicedProposalTests
     }
 
     [Fact]
+    public void A_request_whose_last_slice_was_in_a_snapshot_is_not_proposed_again()
+    {
+        var (leader, proposer) = (trio.Leader, trio.Follower);
+        proposer.Propose(Delete());
+        trio.SettleUntil(() => proposer.State.IsSlicing);
+        trio.Cut(proposer);
+        trio.Settle();
+        trio.InstallSnapshot(proposer);
+        trio.Heal();
+        trio.Tick(2);
+        for (var i = 0; i < 10; i++)
+            leader.Propose(ReplicaTrio.Put((ulong)i + 200, $"a{i:D2}"));
+        trio.Settle();
+        proposer.Propose(new(Delete()) { RequestId = 300 });
+        trio.Settle();
+        Assert.Equal(StoreError.None, trio.ReplyTo(300).Error);
+        leader.Propose(ReplicaTrio.Put(SameKey, "a00"));
+        trio.Settle();
+
+        leader.TransferLeadership(301, proposer.Status.Id);
+        trio.Tick(2);
+
+        Assert.True(proposer.IsLeader);
+        Assert.Equal(1, proposer.State.View.KeyCount);
+    }
+
+    [Fact]
     public void A_request_does_not_time_out_while_its_slices_make_progress()
     {
         var leader = trio.Leader;
