@@ -34,6 +34,24 @@ public sealed class SeedTests
         Assert.True(reports.Sum(report => report.Tenants.QuotaRejections) > 8);
     }
 
+    [Fact]
+    public void The_simulation_slices_every_kind_of_command_and_interrupts_the_slices()
+    {
+        var unseen = typeof(SliceReport).GetProperties().ToList();
+        for (var seed = 1; seed <= 100 && unseen.Count > 0; seed++)
+        {
+            var options = new SimulationOptions
+            {
+                Seed = seed,
+                Slices = true,
+                Tenants = seed % 7 == 0,
+            };
+            var report = World.Run(options).Slices;
+            unseen.RemoveAll(counter => (int)counter.GetValue(report)! > 0);
+        }
+        Assert.Empty(unseen);
+    }
+
     [Theory]
     [InlineData(1354, 3)]
     [InlineData(1469, 3)]
@@ -52,7 +70,7 @@ public sealed class SeedTests
     [Fact]
     public void The_simulation_is_deterministic_for_a_given_seed()
     {
-        var options = new SimulationOptions { Seed = First };
+        var options = new SimulationOptions { Seed = First, Slices = true };
         Assert.Equal(World.Run(options), World.Run(options));
     }
 
@@ -82,6 +100,8 @@ public sealed class SeedTests
                         Seed = seed,
                         Members = members,
                         Tenants = tenants,
+                        // The divisor is independent of the other choices that are derived from the seed.
+                        Slices = seed % 11 < 3,
                     }
                 );
             }

@@ -22,9 +22,11 @@ sealed class Faults(World world)
 
     public int Crashes { get; private set; }
 
+    bool IsEnabled => !stopped && !world.Nemesis.IsExclusive && !world.Scenarios.IsActive;
+
     public void Start()
     {
-        if (!world.Nemesis.IsExclusive && !world.Scenarios.IsActive)
+        if (IsEnabled)
             ScheduleNextFault();
     }
 
@@ -120,6 +122,17 @@ sealed class Faults(World world)
     bool IsLeaving(SimMember member) =>
         removed.Contains(member.Id)
         && !world.Members.All(other => other.IsRemoved || (other.IsUp && other.Cluster.Removed.Contains(member.Id)));
+
+    /// <summary>Occasionally injects an additional fault, because a sliced command lasts only milliseconds.</summary>
+    public void BetweenSlices()
+    {
+        if (IsEnabled && world.Random.Next(40) == 0)
+            world.Schedule.After(0, () =>
+            {
+                if (!stopped)
+                    InjectFault();
+            });
+    }
 
     /// <summary>Injects a fault between two rounds of a snapshot transfer with a probability of 1 in 4.</summary>
     public void BetweenRounds(SimTransfer transfer)

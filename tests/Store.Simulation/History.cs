@@ -69,6 +69,12 @@ sealed class History
         operation.Finished?.Invoke();
     }
 
+    /// <summary>Returns whether the client still waits for a read whose keys are locked on the member.</summary>
+    public bool IsLocked(SimMember member, ReadReply read) =>
+        read.Error == StoreError.None
+        && open.GetValueOrDefault(read.ReadId)?.Range is { } range
+        && member.Replica.State.View.IsLocked(range);
+
     public void ReadReady(long step, SimMember member, ReadReply read)
     {
         if (!open.Remove(read.ReadId, out var operation))
@@ -137,13 +143,17 @@ sealed class History
 
     static void CheckRead(Operation operation, ModelStore model)
     {
-        var read = operation.Read!;
-        var key = operation.Range!.Key.ToStringUtf8();
-        var expected = model.At(read.Revision.Value).GetValueOrDefault(key);
-        var seen = read.KeyValues.Select(row => KeyValue.Parser.ParseFrom(row.Span)).SingleOrDefault();
-        if (!Equals(expected, seen))
+        var (range, read) = (operation.Range!, operation.Read!);
+        var expected = model
+            .At(read.Revision.Value)
+            .Where(pair => ModelStore.InRange(pair.Key, range.Key, range.RangeEnd))
+            .Select(pair => pair.Value)
+            .ToList();
+        var seen = read.KeyValues.Select(row => KeyValue.Parser.ParseFrom(row.Span)).ToList();
+        if (!seen.SequenceEqual(expected))
             throw new SimulationFailureException(
-                $"a read of {key} at revision {read.Revision} returned {seen}; the model expects {expected}"
+                $"the read {range} at revision {read.Revision} returned [{string.Join(' ', seen)}]; the model expects"
+                    + $" [{string.Join(' ', expected)}]"
             );
     }
 

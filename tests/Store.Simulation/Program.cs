@@ -6,6 +6,7 @@ using Store.Simulation;
 //   --count N      The number of seeds (default 1).
 //   --members N    The initial number of members (default 3).
 //   --tenants      Runs with tenants.
+//   --slices       Runs with commands that are applied in slices.
 //   --bug B        A bug to inject, to verify that the checks detect it.
 //   --faults F     The faults to inject, such as Network, Partition, Crash, Pause, Clock, SlowDisk or Membership.
 var seed = GetIntOption("--seed", 1);
@@ -26,6 +27,7 @@ Parallel.For(seed, seed + count, current =>
                 Seed = current,
                 Members = members,
                 Tenants = args.Contains("--tenants"),
+                Slices = args.Contains("--slices"),
                 Faults = faults,
                 Bug = bug,
             }

@@ -49,7 +49,8 @@ sealed class SimClient(World world, int number)
 
     Operation Read(SimMember member)
     {
-        var operation = world.History.Begin(world.Schedule.Step, new RangeRequest { Key = Key() });
+        var end = world.Options.Slices && world.Random.Next(2) == 0 ? Key("z") : ByteString.Empty;
+        var operation = world.History.Begin(world.Schedule.Step, new RangeRequest { Key = Key(), RangeEnd = end });
         if (world.Options.Bug == Bug.ReadWithoutQuorum && member.Replica.IsLeader)
         {
             world.History.Read(world.Schedule.Step, member, operation);
@@ -84,8 +85,10 @@ sealed class SimClient(World world, int number)
             world.Schedule.After(0, ScheduleNextRequest);
         }
         operation.Finished = Finish;
-        // Tenants need many commands to pass through all their stages, so their clients time out sooner.
-        world.Schedule.After(world.Random.Next(1_000_000, 8_000_000) / (world.Options.Tenants ? 8 : 1), Finish);
+        // Clients time out sooner in runs that need many commands: tenants must pass through all their stages, and
+        // other commands must arrive between slices.
+        var divisor = world.Options.Tenants || world.Options.Slices ? 8 : 1;
+        world.Schedule.After(world.Random.Next(1_000_000, 8_000_000) / divisor, Finish);
     }
 
     void ScheduleNextRequest() =>
@@ -113,7 +116,10 @@ sealed class SimClient(World world, int number)
     }
 
     Command NextCommand() =>
-        MemoryCheck.IsLowMemory(world.Options) && world.Random.Next(3) == 0 ? LargePut() : OrdinaryCommand();
+        MemoryCheck.IsLowMemory(world.Options) && world.Random.Next(3) == 0 ? LargePut()
+        : world.Options.Slices && world.Random.Next(3) > 0
+            ? new SliceWorkload(world, User, prefix, leases, () => Value()).NextCommand()
+        : OrdinaryCommand();
 
     /// <summary>
     /// Creates a large put. Half of these puts reference a nonexistent lease, so they fill the log without changing the

@@ -118,6 +118,15 @@ sealed class SimDisk(World world)
             CombineTables(meta: before, revisions: Engine);
         if (world.Options.Bug == Bug.ForgetTrimmedSpans)
             ForgetTrimmedSpans();
+        if (world.Options.Bug == Bug.ForgetSlicedCommand)
+            ForgetSlicedCommand();
+    }
+
+    void ForgetSlicedCommand()
+    {
+        var edited = new EngineBatch();
+        edited.Delete(Table.Meta, MetaKeys.SlicedCommand);
+        Engine.Write(edited);
     }
 
     /// <summary>Clears the last field of the compaction progress, which is the highest trimmed floor.</summary>

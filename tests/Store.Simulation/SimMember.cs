@@ -58,6 +58,7 @@ sealed class SimMember(World world, NodeId id)
         incarnation++;
         var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
         var start = Disk.Boot(state);
+        world.Slices.Restarts += state.IsSlicing ? 1 : 0;
         foreach (var entry in start.Entries)
             issued[entry.Index] = entry;
         checkedApplied = start.Applied;
@@ -224,12 +225,12 @@ sealed class SimMember(World world, NodeId id)
 
     /// <summary>
     /// Flushes the engine. The index is saved only on every third flush, so that some restarts load an index that
-    /// predates later flushes and compactions.
+    /// predates later flushes and compactions. As in the server, it is not saved in the middle of a revision.
     /// </summary>
     void FlushEngine()
     {
         Disk.Engine.Flush();
-        if (flushes++ % 3 == 0)
+        if (flushes++ % 3 == 0 && Replica.State.View.Incomplete is null)
             Disk.SaveIndex(Replica.State.View);
     }
 
@@ -238,9 +239,12 @@ sealed class SimMember(World world, NodeId id)
         for (var iterations = 0; IsUp && Replica.HasEffects; iterations++)
         {
             Invariant.Require(iterations < 10_000, "a replica without input must stop producing effects");
-            ExecuteEffects(Replica.TakeEffects());
+            var effects = Replica.TakeEffects();
+            ExecuteEffects(effects);
             if (IsUp)
                 CheckProgress();
+            if (IsUp && effects.Published is not null && !installing && Replica.State.IsSlicing)
+                world.BetweenSlices(this);
         }
     }
 
@@ -373,6 +377,7 @@ sealed class SimMember(World world, NodeId id)
             checkedApplied = snapshot.Index;
             Disk.BitRot = new();
             var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
+            world.Slices.Snapshots += state.IsSlicing ? 1 : 0;
             Process(() =>
             {
                 installing = false;

@@ -124,9 +124,9 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
                 // Skipping is optional, and would hide most reads from disk.
                 if (World.Options.Tenants && World.Random.Next(2) == 0)
                     stream.SkipUnchanged(events);
-                var ignoresTenants = World.Options.Bug == Bug.WatchIgnoresTenantCompaction;
+                var isFaulty = World.Options.Bug is Bug.WatchIgnoresTenantCompaction or Bug.WatchIgnoresSlices;
                 stream.SkipUnchanged(events);
-                more = stream.Pull(ignoresTenants ? new LowestPointOnly(events) : events, responses);
+                more = stream.Pull(isFaulty ? new PlainHistory(events) : events, responses);
             }
             catch (EngineException)
             {
@@ -236,8 +236,11 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
     }
 }
 
-/// <summary>Implements <see cref="Bug.WatchIgnoresTenantCompaction"/>.</summary>
-sealed class LowestPointOnly(IEventHistory events) : IEventHistory
+/// <summary>
+/// Implements <see cref="Bug.WatchIgnoresTenantCompaction"/> and <see cref="Bug.WatchIgnoresSlices"/> by hiding the
+/// tenants' compaction points and the incomplete revision.
+/// </summary>
+sealed class PlainHistory(IEventHistory events) : IEventHistory
 {
     public Revision Compacted => events.Compacted;
 

@@ -22,6 +22,15 @@ public sealed record SimulationOptions
     }
 
     /// <summary>
+    /// Whether clients also send commands that change many keys, which are applied in slices of one to three keys.
+    /// </summary>
+    public bool Slices
+    {
+        get => field || Bug is Bug.ForgetSlicedCommand or Bug.WatchIgnoresSlices;
+        init;
+    }
+
+    /// <summary>
     /// The virtual time during which faults are injected. Afterward, all faults are healed and the cluster must
     /// converge.
     /// </summary>
@@ -36,6 +45,7 @@ public sealed record SimulationOptions
     public string Replay =>
         $"dotnet run --project tests/Store.Simulation -c Release -- --seed {Seed} --members {Members}"
         + (Tenants ? " --tenants" : "")
+        + (Slices ? " --slices" : "")
         + (Bug == Bug.None ? "" : $" --bug {Bug}")
         + (Faults == Fault.All ? "" : $" --faults {Faults}");
 }
@@ -206,4 +216,10 @@ public enum Bug
     /// Watchers observe only the lowest compaction point, so they miss the trimmed events of a tenant.
     /// </summary>
     WatchIgnoresTenantCompaction,
+
+    /// <summary>A crash loses the progress of a sliced command, so its remaining slices are never applied.</summary>
+    ForgetSlicedCommand,
+
+    /// <summary>Watchers do not wait for an incomplete revision, so they miss the events of its later slices.</summary>
+    WatchIgnoresSlices,
 }

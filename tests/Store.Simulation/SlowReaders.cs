@@ -35,7 +35,7 @@ sealed class SlowReaders(World world)
             member.RunAfter(random.Next(MaxDelayMicroseconds), () =>
             {
                 var revision = new Revision(
-                    random.NextInt64(Math.Max(1, view.CompactionPoints.Highest), view.Revision.Next.Value)
+                    random.NextInt64(Math.Max(1, view.CompactionPoints.Highest), view.CompleteRevision.Next.Value)
                 );
                 try
                 {
@@ -73,14 +73,13 @@ sealed class SlowReaders(World world)
 
     void ReadEvents(StateView view, Revision from)
     {
-        var changes = view.Events.Read(from, view.Revision)?.SelectMany(revision => revision.Events).ToList();
+        var to = view.CompleteRevision;
+        var changes = view.Events.Read(from, to)?.SelectMany(revision => revision.Events).ToList();
         // The events of a tenant may be omitted below its compaction point.
         if ((changes is null || world.Options.Tenants) && from < HighestPoint(view))
             return;
         var expected = world
-            .Committed.Model.Events.Where(change =>
-                change.Revision >= from.Value && change.Revision <= view.Revision.Value
-            )
+            .Committed.Model.Events.Where(change => change.Revision >= from.Value && change.Revision <= to.Value)
             .ToList();
         if (
             changes?.Count != expected.Count

@@ -18,7 +18,8 @@ public sealed record SimulationReport(
     int Snapshots,
     int MultiRoundSnapshots,
     int OvertakenReads,
-    TenantReport Tenants
+    TenantReport Tenants,
+    SliceReport Slices
 );
 
 /// <summary>
@@ -44,7 +45,10 @@ public sealed class World
             EventTailBytes = 4_000,
             MaxBatchBytes = 500,
             RetainsHistory = options.Tenants && options.Seed % 5 < 3,
+            // The slice size must be independent of the other choices that are derived from the seed.
+            SliceKeys = options.Slices ? 1 + (uint)options.Seed % 13 % 3 : 0,
         };
+        Committed = new(options.Slices ? new(StateOptions, Slices) : null);
         TenantCheck = new(this);
         Network = new(this);
         Nemesis = new(this);
@@ -82,7 +86,9 @@ public sealed class World
 
     internal LeaderCheck Leaders { get; } = new();
 
-    internal CommittedLog Committed { get; } = new();
+    internal CommittedLog Committed { get; }
+
+    internal SliceReport Slices { get; } = new();
 
     internal History History { get; } = new();
 
@@ -239,7 +245,24 @@ public sealed class World
     internal void ReadReady(SimMember member, ReadReply read)
     {
         Scenarios.RequireSuccess(member, read.ReadId, read.Error);
-        History.ReadReady(Schedule.Step, member, read);
+        Slices.LockedReads += History.IsLocked(member, read) ? 1 : 0;
+        ReadWhenUnlocked(member, read);
+    }
+
+    void ReadWhenUnlocked(SimMember member, ReadReply read)
+    {
+        if (History.IsLocked(member, read))
+            member.RunAfter(Random.Next(1_000, 20_000), () => ReadWhenUnlocked(member, read));
+        else
+            History.ReadReady(Schedule.Step, member, read);
+    }
+
+    internal void BetweenSlices(SimMember member)
+    {
+        // Checking every view would take too long.
+        if (Random.Next(4) == 0)
+            IncompleteViewCheck.Check(member, Committed.Model);
+        faults.BetweenSlices();
     }
 
     internal void BetweenRounds(SimTransfer transfer)
@@ -277,7 +300,11 @@ public sealed class World
             );
     }
 
-    bool HasConverged() => probes.Exists(Committed.Contains) && AllApplied() && AllAgree() && AllIntact();
+    bool HasConverged() =>
+        probes.Exists(Committed.Contains) && AllSlicesDone() && AllApplied() && AllAgree() && AllIntact();
+
+    /// <summary>Also waits for the leases to expire, because the leader must repeat a locked revocation.</summary>
+    bool AllSlicesDone() => !Options.Slices || (!Committed.IsSlicing && Committed.Model.LeaseCount == 0);
 
     bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
@@ -362,6 +389,7 @@ public sealed class World
             SnapshotsSent,
             MultiRoundSnapshots,
             SlowReaders.OvertakenReads,
-            Committed.Model.Tenants.Report
+            Committed.Model.Tenants.Report,
+            Slices
         );
 }

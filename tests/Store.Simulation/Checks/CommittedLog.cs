@@ -8,7 +8,8 @@ namespace Store.Simulation;
 /// Records the committed log as the members apply it. Every member must apply the same entry at a given index (State
 /// Machine Safety, Raft §5.4.3). Client histories are checked against this log.
 /// </summary>
-sealed class CommittedLog
+/// <param name="slices">The tracker of sliced commands, or <c>null</c> if the run has none.</param>
+sealed class CommittedLog(SliceTracker? slices)
 {
     readonly Dictionary<LogIndex, Entry> outOfOrder = [];
     readonly List<Entry> entries = [];
@@ -24,8 +25,11 @@ sealed class CommittedLog
 
     public int Count => entries.Count;
 
+    public bool IsSlicing => slices is { IsSlicing: true };
+
     public bool Contains(ulong requestId) => requests.ContainsKey(requestId);
 
+    /// <summary>Returns the index at which the request took effect, or <c>null</c> if it has not.</summary>
     public LogIndex? IndexOf(ulong requestId) => requests.TryGetValue(requestId, out var index) ? index : null;
 
     public void RecordApplied(NodeId member, Entry entry)
@@ -54,22 +58,31 @@ sealed class CommittedLog
     void Append(Entry entry)
     {
         entries.Add(entry);
-        if (entry.Kind == EntryKind.ConfigChange)
-        {
+        var isChange = entry.Kind == EntryKind.ConfigChange;
+        var command = isChange || entry.Data.IsEmpty ? null : Command.Parser.ParseFrom(entry.Data.Span);
+        var step = slices?.Apply(entry, command) ?? new(command);
+        if (isChange)
             Model.ApplyConfigChange(entry);
-            return;
-        }
-        if (entry.Data.IsEmpty)
-            return;
-        var command = Command.Parser.ParseFrom(entry.Data.Span);
+        if (step.Effective is { } effective)
+            Apply(entry, effective, step.LacksSpaceAt);
+        if (step.Finished is { } finished)
+            Model.Finish(finished);
+        if (slices is not null && slices.Revision != Model.Revision)
+            throw new SimulationFailureException(
+                $"entry {entry.Index} {command} leads to revision {slices.Revision} instead of {Model.Revision}"
+            );
+    }
+
+    void Apply(Entry entry, Command command, Revision? lacksSpaceAt)
+    {
         if (command.RequestId != 0 && !requests.TryAdd(command.RequestId, entry.Index))
         {
             throw new SimulationFailureException(
-                $"request {command.RequestId} appears in the log twice, at indexes {requests[command.RequestId]} and"
+                $"request {command.RequestId} takes effect twice, at indexes {requests[command.RequestId]} and"
                     + $" {entry.Index}"
             );
         }
-        Model.Apply(entry.Index, command);
+        Model.Apply(entry.Index, command, lacksSpaceAt);
         if (command.RevisionTime is { } clock)
             ClockReadings.Add((Model.Revision.Value, new(clock.WallMs, clock.MonotonicMs, clock.BootId)));
     }

@@ -44,17 +44,27 @@ sealed partial class ModelStore
     List<KeyValue> KeysOf(ModelTenant tenant) =>
         [.. live.Values.Where(each => each.Key.Span.StartsWith(tenant.Prefix.Span))];
 
-    List<long> LeasesOf(ModelTenant tenant) => [.. leases.Keys.Where(id => leases[id] == tenant.Id)];
+    /// <summary>Returns the leases of a tenant, or those that no tenant owns.</summary>
+    public List<long> LeasesOf(ModelTenant? tenant) => [.. leases.Keys.Where(id => leases[id] == (tenant?.Id ?? 0))];
+
+    /// <summary>Returns the bytes that a revision frees for a tenant. They still count until their slice.</summary>
+    long FreedBy(Revision? revision, ModelTenant tenant) =>
+        revision is not { } sliced
+            ? 0
+            : events
+                .Where(change => change.Revision == sliced.Value && change.IsDelete)
+                .Where(change => change.KeyValue.Key.Span.StartsWith(tenant.Prefix.Span))
+                .Sum(change => Cost(change.Previous!.Key, change.Previous.Value));
 
     /// <summary>Checks the fence, the permissions and the quota for a command of a user other than root.</summary>
-    StoreError Admit(Command command)
+    StoreError Admit(Command command, Revision? lacksSpaceAt)
     {
         if (command.Username is "" or AuthView.Root)
             return StoreError.None;
         var tenant = Tenants.Of(command.Username);
         return tenant?.Operation is not null ? StoreError.TenantUnavailable
             : !IsPermitted(command, tenant) ? StoreError.PermissionDenied
-            : tenant is null || FitsQuota(command, tenant) ? StoreError.None
+            : tenant is null || FitsQuota(command, tenant, FreedBy(lacksSpaceAt, tenant)) ? StoreError.None
             : RejectForQuota();
     }
 
@@ -76,9 +86,9 @@ sealed partial class ModelStore
         };
     }
 
-    bool FitsQuota(Command command, ModelTenant tenant)
+    bool FitsQuota(Command command, ModelTenant tenant, long unreleased)
     {
-        var (used, margin) = (Recount(tenant).Bytes, tenant.Quota + tenant.Quota / 10);
+        var (used, margin) = (Recount(tenant).Bytes + unreleased, tenant.Quota + tenant.Quota / 10);
         if (command.LeaseGrant is not null)
             return used + RowCost <= margin;
         if ((command.Put ?? SelectedPut(command.Txn)) is not { } put)
@@ -91,7 +101,7 @@ sealed partial class ModelStore
     PutRequest? SelectedPut(TxnRequest? txn) =>
         txn?.Compare is [var compare]
         && (live.GetValueOrDefault(compare.Key.ToStringUtf8())?.ModRevision ?? 0) == compare.ModRevision
-            ? txn.Success[0].RequestPut
+            ? txn.Success.Select(operation => operation.RequestPut).SingleOrDefault(put => put is not null)
             : null;
 
     StoreError RejectForQuota()

@@ -15,7 +15,7 @@ sealed record ModelResult(StoreError Error, long Revision, IMessage? Response);
 
 /// <summary>
 /// A deliberately simple reference model of the store, consisting of one dictionary and one list of changes. Supports
-/// the operations that simulated clients use: put, delete, compare-and-swap, compaction and leases.
+/// the operations that simulated clients use: put, delete, transactions, compaction, leases and restores.
 /// </summary>
 sealed partial class ModelStore
 {
@@ -32,6 +32,11 @@ sealed partial class ModelStore
 
     /// <summary>The compacted revision, or -1 if nothing has been compacted, as in etcd.</summary>
     public long Compacted => Tenants.LowestPoint;
+
+    /// <summary>The ID of the lease that was revoked last, or 0.</summary>
+    public long LastRevoked { get; private set; }
+
+    public int LeaseCount => leases.Count;
 
     public ModelTenants Tenants { get; } = new();
 
@@ -71,11 +76,28 @@ sealed partial class ModelStore
             members[change.Node.Value] = change.Kind == ConfigChangeKind.AddLearner;
     }
 
-    public void Apply(LogIndex index, Command command)
+    /// <summary>Returns whether a key is in a range in the form that the etcd API uses.</summary>
+    public static bool InRange(string candidate, ByteString key, ByteString end) =>
+        end.IsEmpty
+            ? candidate == key.ToStringUtf8()
+            : string.CompareOrdinal(candidate, key.ToStringUtf8()) >= 0
+                && string.CompareOrdinal(candidate, end.ToStringUtf8()) < 0;
+
+    /// <summary>
+    /// Records the last slice of a command. Its result has the latest revision, while its response keeps its own.
+    /// </summary>
+    public void Finish(Command sliced)
+    {
+        if (results.TryGetValue(sliced.RequestId, out var result))
+            results[sliced.RequestId] = result with { Revision = Revision.Value };
+    }
+
+    /// <param name="lacksSpaceAt">See <see cref="SliceStep.LacksSpaceAt"/>.</param>
+    public void Apply(LogIndex index, Command command, Revision? lacksSpaceAt)
     {
         var result = command.OperationCase switch
         {
-            _ when Admit(command) is not StoreError.None and var error => Failed(error),
+            _ when Admit(command, lacksSpaceAt) is not StoreError.None and var error => Failed(error),
             Command.OperationOneofCase.Tenant => Manage(command.Tenant, index),
             Command.OperationOneofCase.Trim => Trim(command.Trim),
             Command.OperationOneofCase.Put => Put(command.Put),
@@ -84,6 +106,7 @@ sealed partial class ModelStore
             Command.OperationOneofCase.Compaction => Compact(command),
             Command.OperationOneofCase.LeaseGrant => Grant(command.LeaseGrant, Tenants.Of(command.Username)),
             Command.OperationOneofCase.LeaseRevoke => Revoke(command.LeaseRevoke),
+            Command.OperationOneofCase.Restore => Restore(command.Restore),
             _ => null,
         };
         if (result is not null && command.RequestId != 0)
@@ -109,37 +132,31 @@ sealed partial class ModelStore
 
     ModelResult Delete(DeleteRangeRequest delete)
     {
-        var removed = Keys(delete.Key, delete.RangeEnd);
-        if (removed.Count > 0)
-            Revision = Revision.Next;
-        var previous = removed.ConvertAll(Remove);
-        return Ok(header =>
-        {
-            var response = new DeleteRangeResponse { Header = header, Deleted = previous.Count };
-            if (delete.PrevKv)
-                response.PrevKvs.AddRange(previous);
-            return response;
-        });
+        var response = Delete(delete, Revision.Next);
+        return Ok(_ => response);
     }
 
-    /// <summary>
-    /// Applies a compare-and-swap transaction in the form that Kubernetes uses. If the key's mod revision matches, the
-    /// transaction performs one put or delete. Otherwise, it performs one range read.
-    /// </summary>
+    /// <param name="next">The revision of the command's changes.</param>
+    DeleteRangeResponse Delete(DeleteRangeRequest delete, Revision next)
+    {
+        var removed = Keys(delete.Key, delete.RangeEnd);
+        if (removed.Count > 0)
+            Revision = next;
+        var previous = removed.ConvertAll(Remove);
+        var response = new DeleteRangeResponse { Header = Header, Deleted = previous.Count };
+        if (delete.PrevKv)
+            response.PrevKvs.AddRange(previous);
+        return response;
+    }
+
+    /// <summary>Applies a transaction that compares the mod revision of one key, as Kubernetes does.</summary>
     ModelResult Txn(TxnRequest txn)
     {
         var compare = txn.Compare.Single();
         var key = compare.Key.ToStringUtf8();
         var succeeded = (live.TryGetValue(key, out var now) ? now.ModRevision : 0) == compare.ModRevision;
-        var operations = succeeded ? txn.Success : txn.Failure;
-        if (
-            operations.Any(operation => operation.RequestPut is not null)
-            || operations.Any(operation =>
-                operation.RequestDeleteRange is { } delete && Keys(delete.Key, delete.RangeEnd).Count > 0
-            )
-        )
-            Revision = Revision.Next;
-        var responses = operations.Select(Operation).ToList();
+        var next = Revision.Next;
+        var responses = (succeeded ? txn.Success : txn.Failure).Select(each => Operation(each, next)).ToList();
         return Ok(header =>
         {
             var response = new TxnResponse { Header = header, Succeeded = succeeded };
@@ -148,24 +165,20 @@ sealed partial class ModelStore
         });
     }
 
-    ResponseOp Operation(RequestOp operation)
+    ResponseOp Operation(RequestOp operation, Revision next)
     {
         switch (operation.RequestCase)
         {
             case RequestOp.RequestOneofCase.RequestPut:
+                Revision = next;
                 Set(operation.RequestPut);
                 return new() { ResponsePut = new() { Header = Header } };
             case RequestOp.RequestOneofCase.RequestDeleteRange:
-                var removed = Keys(operation.RequestDeleteRange.Key, operation.RequestDeleteRange.RangeEnd)
-                    .ConvertAll(Remove);
-                return new()
-                {
-                    ResponseDeleteRange = new() { Header = Header, Deleted = removed.Count },
-                };
+                return new() { ResponseDeleteRange = Delete(operation.RequestDeleteRange, next) };
             default:
                 var range = new RangeResponse { Header = Header };
-                if (live.TryGetValue(operation.RequestRange.Key.ToStringUtf8(), out var found))
-                    range.Kvs.Add(found);
+                foreach (var key in Keys(operation.RequestRange.Key, operation.RequestRange.RangeEnd))
+                    range.Kvs.Add(live[key]);
                 range.Count = range.Kvs.Count;
                 return new() { ResponseRange = range };
         }
@@ -200,6 +213,7 @@ sealed partial class ModelStore
     {
         if (!leases.Remove(revoke.ID))
             return Failed(StoreError.LeaseNotFound);
+        LastRevoked = revoke.ID;
         var attached = live.Where(pair => pair.Value.Lease == revoke.ID).Select(pair => pair.Key).ToList();
         if (attached.Count > 0)
             Revision = Revision.Next;
@@ -232,14 +246,5 @@ sealed partial class ModelStore
         return previous;
     }
 
-    List<string> Keys(ByteString key, ByteString end) =>
-        end.IsEmpty
-            ? [.. live.Keys.Where(candidate => candidate == key.ToStringUtf8())]
-            :
-            [
-                .. live.Keys.Where(candidate =>
-                    string.CompareOrdinal(candidate, key.ToStringUtf8()) >= 0
-                    && string.CompareOrdinal(candidate, end.ToStringUtf8()) < 0
-                ),
-            ];
+    List<string> Keys(ByteString key, ByteString end) => [.. live.Keys.Where(each => InRange(each, key, end))];
 }

@@ -53,7 +53,8 @@ sealed class TenantCheck(World world)
     {
         var ids = view.Auth.Tenants.All.Select(tenant => tenant.Id).Order().ToList();
         var found = ids.ConvertAll(id => (id, view.UsageOf(id).Keys, view.UsageOf(id).Leases, view.UsageOf(id).Bytes));
-        if (!found.SequenceEqual(expected.Usage))
+        // The model has already applied the remaining slices of an incomplete revision.
+        if (view.Incomplete is null && !found.SequenceEqual(expected.Usage))
             throw Failure(member, $"has the usage {string.Concat(found)} instead of {string.Concat(expected.Usage)}");
         // Leases are left out, because a member that was made to diverge has an additional one.
         var space = string.Join(
@@ -68,13 +69,13 @@ sealed class TenantCheck(World world)
 
     void CheckRegion(SimMember member, StateView view, ModelRegion region)
     {
-        var (from, to) = (TenantWorkload.Key(region.Prefix, "a"), TenantWorkload.Key(region.Prefix, "f"));
+        var (from, to) = (TenantWorkload.Key(region.Prefix, "a"), TenantWorkload.Key(region.Prefix, "k"));
         var found = (view.CompactionPoints.At(from.Span), view.HistoryFloors.At(from.Span));
         if (found != (region.Point, region.Floor))
             throw Failure(member, $"has the point and floor {found} instead of {(region.Point, region.Floor)}");
         if (member.Disk.BitRot.IsPresent)
             return;
-        foreach (var revision in (long[])[region.Point - 1, region.Point, view.Revision.Value])
+        foreach (var revision in (long[])[region.Point - 1, region.Point, view.CompleteRevision.Value])
             if (revision > 0)
                 CheckRead(member, from, to, revision, isCompacted: revision < region.Point);
     }
@@ -110,6 +111,8 @@ sealed class TenantCheck(World world)
         {
             id = (change.Revision, change.Revision == id.Main ? id.Sub + 1 : 0);
             var floor = ModelTenants.RegionOf(keyspaces.Regions, change.KeyValue.Key).Floor;
+            if (change.Revision == view.Incomplete?.Revision.Value)
+                continue;
             if (change.Revision > floor)
                 rows.Add(id);
             else if (change.IsDelete && change.Revision < floor)
