@@ -153,13 +153,18 @@ public sealed class StoreNode : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts to release what a burst of writes has left in memory: the memtables, the log entries that were waiting
-    /// for a flush, and old events.
+    /// Releases what a burst of writes has left in memory: the memtables, the log entries that were waiting for a
+    /// flush, and old events. Waits for the flush for at most a minute, because a corrupt engine never completes it.
     /// </summary>
-    public void TrimMemory()
+    public async Task TrimMemoryAsync(CancellationToken cancellationToken)
     {
+        var (applied, started) = (Loop.View.Applied, time.GetTimestamp());
         flusher.Request();
         Loop.Post(static replica => replica.State.TrimEvents());
+        while (flusher.Durable < applied && time.GetElapsedTime(started) < TimeSpan.FromMinutes(1))
+            await Task.Delay(options.HeartbeatInterval, time, cancellationToken);
+        // The replica compacts its log when it next handles a heartbeat.
+        await Task.Delay(2 * options.HeartbeatInterval, time, cancellationToken);
     }
 
     void LogCompaction(Revision revision, TimeSpan took)

@@ -50,6 +50,15 @@ sealed class EngineFlusher(
     bool isRequested;
     bool stopping;
 
+    public LogIndex Durable
+    {
+        get
+        {
+            lock (gate)
+                return durable;
+        }
+    }
+
     public void Start()
     {
         thread = new(Run) { Name = "engine flusher", IsBackground = true };

@@ -8,8 +8,8 @@ namespace Store.Memory;
 /// Activity is measured as the allocation rate, which covers every kind of work. The trimmer performs one step per poll
 /// and abandons the remaining steps as soon as the member is busy again.
 /// </remarks>
-/// <param name="trimBuffers">Drops data that is kept only for speed. It may finish after it has returned.</param>
-sealed class IdleTrimmer(IProcessMemory memory, Action trimBuffers, TimeProvider time)
+/// <param name="trimBuffers">Drops data that is kept only for speed.</param>
+sealed class IdleTrimmer(IProcessMemory memory, Func<Task> trimBuffers, TimeProvider time)
 {
     internal static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     internal static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(10);
@@ -21,7 +21,7 @@ sealed class IdleTrimmer(IProcessMemory memory, Action trimBuffers, TimeProvider
     internal const long QuietBytesPerSecond = 512 << 10;
 
     /// <summary>The largest heap that is compacted. Compaction pauses all threads in proportion to the heap.</summary>
-    internal const long MaxCompactedBytes = 16 << 20;
+    internal const long MaxCompactedBytes = 32 << 20;
 
     /// <summary>
     /// A trim needs growth by this size and by an eighth. The fraction keeps the cost of marking a large heap in
@@ -35,6 +35,7 @@ sealed class IdleTrimmer(IProcessMemory memory, Action trimBuffers, TimeProvider
 
     /// <summary>The lowest memory usage since the last completed trim, or zero before the first one.</summary>
     long lowest;
+    Task trimming = Task.CompletedTask;
     Step next;
 
     enum Step
@@ -66,13 +67,15 @@ sealed class IdleTrimmer(IProcessMemory memory, Action trimBuffers, TimeProvider
     {
         if (used - lowest < Math.Max(MinGrowthBytes, lowest / 8))
             return Step.TrimBuffers;
-        trimBuffers();
+        trimming = trimBuffers();
         return Step.Collect;
     }
 
     /// <summary>Frees the garbage without a pause, which also reveals how much of the heap is live.</summary>
     Step Collect()
     {
+        if (!trimming.IsCompleted)
+            return Step.Collect;
         memory.StartBackgroundCollection();
         return Step.Release;
     }

@@ -156,13 +156,13 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
 
     static Task TrimWhenIdleAsync(StoreNode node, ClientServer server, CancellationToken cancellationToken)
     {
-        var trimmer = new IdleTrimmer(new ProcessMemory(), TrimBuffers, TimeProvider.System);
+        var trimmer = new IdleTrimmer(new ProcessMemory(), TrimBuffersAsync, TimeProvider.System);
         return PollingThread.RunAsync("idle trimmer", trimmer.Poll, cancellationToken);
 
-        void TrimBuffers()
+        Task TrimBuffersAsync()
         {
-            node.TrimMemory();
             server.TrimMemory();
+            return node.TrimMemoryAsync(cancellationToken);
         }
     }
 

@@ -17,8 +17,9 @@ public sealed class IdleTrimmerTests
     readonly FakeTimeProvider time = new();
     readonly FakeMemory memory = new() { PrivateBytes = 40 * MiB };
     readonly IdleTrimmer trimmer;
+    Task flush = Task.CompletedTask;
 
-    public IdleTrimmerTests() => trimmer = new(memory, () => memory.Calls.Add(Call.TrimBuffers), time);
+    public IdleTrimmerTests() => trimmer = new(memory, TrimBuffersAsync, time);
 
     enum Call
     {
@@ -44,6 +45,16 @@ public sealed class IdleTrimmerTests
         Assert.Equal([Call.TrimBuffers, Call.Collect], Run(QuietPeriod + PollInterval, Quiet));
         Assert.Empty(Run(PollInterval, Busy));
         Assert.Equal(FullTrim, Run(UntilTrimmed, Quiet));
+    }
+
+    [Fact]
+    public void The_collection_waits_for_a_slow_flush()
+    {
+        var flushed = new TaskCompletionSource();
+        flush = flushed.Task;
+        Assert.Equal([Call.TrimBuffers], Run(10 * UntilTrimmed, Quiet));
+        flushed.SetResult();
+        Assert.Equal([Call.Collect, Call.Compact], Run(2 * PollInterval, Quiet));
     }
 
     [Fact]
@@ -77,6 +88,12 @@ public sealed class IdleTrimmerTests
         memory.PrivateBytes *= 2;
         Assert.Empty(Run(RepeatInterval - PollInterval, Quiet));
         Assert.Equal(FullTrim, Run(3 * PollInterval, Quiet));
+    }
+
+    Task TrimBuffersAsync()
+    {
+        memory.Calls.Add(Call.TrimBuffers);
+        return flush;
     }
 
     /// <summary>Polls for the duration and returns the calls that the trimmer made.</summary>
