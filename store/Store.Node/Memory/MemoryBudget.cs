@@ -50,6 +50,12 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     public long Blocks => CacheBasis / 32;
 
     /// <summary>
+    /// Returns the number of files that RocksDB keeps open. It grows with the block cache, which holds their indexes.
+    /// Two engines must fit into the quarter of the file descriptors that connections cannot use.
+    /// </summary>
+    public int OpenFiles(double descriptorLimit) => (int)Math.Max(512, Math.Min(Blocks >> 14, descriptorLimit / 10));
+
+    /// <summary>
     /// The size of one RocksDB memtable. There are two memtables of this size and two of half this size.
     /// </summary>
     public long Memtable => Math.Min(CacheBasis / 64, 64 * MiB);

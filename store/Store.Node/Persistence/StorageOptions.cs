@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
 using Store.Storage;
 using Store.Telemetry.Logging;
+using Store.Telemetry.Metrics;
 
 namespace Store.Node.Persistence;
 
@@ -26,6 +27,7 @@ static class StorageOptions
                 PersistenceLog.StateCorrupt(logger, problem);
             },
             BlockCacheBytes = options.Memory.Blocks,
+            OpenFiles = options.Memory.OpenFiles(ProcessMetrics.FileLimit),
             MemtableBytes = options.Memory.Memtable,
             Committed = duration => StorageMetrics.BackendCommitSeconds.Record(duration.TotalSeconds),
             Flushed = duration => StorageMetrics.SnapshotFsyncSeconds.Record(duration.TotalSeconds),

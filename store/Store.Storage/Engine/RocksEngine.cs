@@ -9,6 +9,11 @@ public sealed record RocksOptions
     public long MemtableBytes { get; init; } = 32 << 20;
     public long BlockCacheBytes { get; init; } = 32 << 20;
 
+    /// <summary>
+    /// The number of files to keep open. A read from any other file must open it and load its metadata.
+    /// </summary>
+    public int OpenFiles { get; init; } = 512;
+
     /// <summary>The disk reserve, which is released as needed before flushes and compactions.</summary>
     public DiskReserve? Reserve { get; init; }
 

@@ -34,7 +34,7 @@ sealed class RocksSettings : IDisposable
             create_if_missing=true;
             create_missing_column_families=true;
             paranoid_checks=true;
-            max_open_files=512;
+            max_open_files={options.OpenFiles};
             stats_dump_period_sec=0;
             info_log_level=WARN_LEVEL;
             max_log_file_size=1M;

@@ -26,6 +26,17 @@ public sealed class MemoryBudgetTests
     public void Sizes_are_parsed_in_common_notation_and_in_Kubernetes_notation(string text, long? bytes) =>
         Assert.Equal(bytes, ByteSize.Parse(text));
 
+    [Theory]
+    [InlineData(256, 1e6, 512)]
+    [InlineData(16_384, 1_024.0, 512)]
+    [InlineData(16_384, 20_000.0, 2_000)]
+    [InlineData(16_384, 1e19, 32_768)]
+    public void Open_database_files_are_limited_by_the_budget_and_the_descriptor_limit(
+        long budget,
+        double descriptors,
+        int files
+    ) => Assert.Equal(files, new MemoryBudget(budget * MiB).OpenFiles(descriptors));
+
     /// <summary>The .NET runtime reports three quarters of the container's memory limit as available.</summary>
     [Theory]
     [InlineData(384, 512, true)]
