@@ -73,14 +73,15 @@ public sealed class CorruptStateTests
 
         await UntilAsync(() => !File.Exists(segment), "the corrupt segment is deleted");
         // The scrubber run that detected the corrupt segment may have checked the other files before they were
-        // corrupted. Wait for the next run.
+        // corrupted. Wait for the next run. Fill the first block beforehand, because appending to it would repair it.
+        await PutAsync(cluster[0], "filler", new string('v', 4096));
         var second = FlipBit(Largest(cluster, 0, "*.wal"), offset: 20);
         await UntilAsync(() => !File.Exists(second), "the next scrub has finished");
         await cluster.StopAsync(0);
         await cluster.StartAsync(0);
 
         Assert.Equal(StoreError.None, (await PutAsync(cluster[0], "after", "v")).Error);
-        Assert.Equal(Values + 2, Count(cluster[0]));
+        Assert.Equal(Values + 3, Count(cluster[0]));
         Assert.True(IsHealthy(cluster[0]));
     }
 
