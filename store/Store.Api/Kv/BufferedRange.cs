@@ -15,12 +15,19 @@ sealed class BufferedRange(
     FairLimiter.Permit memory
 ) : EncodedResponse
 {
+    /// <summary>
+    /// The flush threshold of a response that has to wait for the client anyway. It is a little less than one span of
+    /// the encoder, so each response uses one buffer at a time. Concurrent responses would otherwise exhaust the pool.
+    /// </summary>
+    const int ChunkBytes = 48 << 10;
+
     public override long SizeBytes { get; } = encoder.EnvelopeBytes + RangeEncoder.RowBytes(rows, keyspace);
 
     public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout)
     {
         encoder.WriteHeader(writer);
-        if (await RangeEncoder.WriteRowsAsync(writer, rows, keyspace, timeout, FlushBytes))
+        var chunkBytes = SizeBytes > FlushBytes ? ChunkBytes : FlushBytes;
+        if (await RangeEncoder.WriteRowsAsync(writer, rows, keyspace, timeout, chunkBytes))
             encoder.WriteTail(writer);
     }
 

@@ -7,7 +7,7 @@ namespace Store.Rpc.Calls;
 public abstract class EncodedResponse : IDisposable
 {
     /// <summary>
-    /// The number of bytes after which the writer flushes and waits for the client to read. The writer never waits
+    /// The response size above which the writer flushes and waits for the client to read. The writer never waits
     /// during a smaller response, because a waiting call keeps its permit. The HTTP/2 window update that would unblock
     /// the call may be queued behind the client's other requests (see <see cref="BackpressureReader"/>).
     /// </summary>
