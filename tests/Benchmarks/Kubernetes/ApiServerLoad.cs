@@ -48,9 +48,9 @@ sealed class ApiServerLoad(RealControlPlane plane) : IDisposable
                 WriteAsync(client.PatchAsync($"{Listed}/{Pods.NameOf(n)}", Pods.Patch(), stop))
             ),
             ("get a Pod", 40, (n, stop) => client.GetAsync($"{Listed}/{Pods.NameOf(n)}", stop)),
-            ($"list {Objects:N0} Pods", 1, (_, stop) => ListAsync(Listed, 0, stop)),
-            ($"list {Objects:N0} Pods in pages of {PageSize}", 1, (_, stop) => ListAsync(Listed, PageSize, stop)),
-            ($"list {Objects:N0} PodTemplates in pages, without the watch cache", 1, (_, stop) =>
+            ($"list {Objects:N0} Pods", 0.5, (_, stop) => ListAsync(Listed, 0, stop)),
+            ($"list {Objects:N0} Pods in pages of {PageSize}", 0.5, (_, stop) => ListAsync(Listed, PageSize, stop)),
+            ($"list {Objects:N0} PodTemplates in pages, without the watch cache", 0.5, (_, stop) =>
                 ListAsync(Templates, PageSize, stop)
             ),
         ];
