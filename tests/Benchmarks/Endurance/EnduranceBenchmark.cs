@@ -76,6 +76,8 @@ sealed class EnduranceBenchmark(Options options, int keys)
             Math.Min(MaxCompactionInterval.Ticks, options.Endurance.Ticks / (MinCompactions + 1))
         );
         var kv = new KV.KVClient(leader.Channel);
+        // The revision before the first put may already be compacted.
+        await DelayAsync(RampUpDuration, end);
         for (var revision = await RevisionAsync(); await DelayAsync(interval, end); revision = await RevisionAsync())
         {
             await kv.CompactAsync(new() { Revision = revision }, cancellationToken: CancellationToken.None);
