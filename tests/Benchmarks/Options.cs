@@ -97,7 +97,10 @@ sealed record Options
     public bool Scale { get; init; }
 
     public bool MeasuresWorkloads =>
-        Scale || (Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0 && Gigabytes == 0);
+        Scale
+        || (
+            Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0 && Gigabytes == 0
+        );
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
