@@ -48,6 +48,19 @@ sealed class IdleTrimmer(IProcessMemory memory, Func<Task> trimBuffers, TimeProv
     /// <summary>Performs the next step if one is due, and returns the time until the next poll.</summary>
     public TimeSpan Poll()
     {
+        try
+        {
+            Advance();
+        }
+        catch (IOException)
+        {
+            // Reading /proc fails while the process has no free file descriptor. The next poll repeats the step.
+        }
+        return PollInterval;
+    }
+
+    void Advance()
+    {
         var (elapsed, allocatedBefore, used) = (time.GetElapsedTime(polledAt), allocated, memory.PrivateBytes);
         (polledAt, allocated, lowest) = (time.GetTimestamp(), memory.TotalAllocatedBytes, Math.Min(lowest, used));
         untilDue -= elapsed;
@@ -60,7 +73,6 @@ sealed class IdleTrimmer(IProcessMemory memory, Func<Task> trimBuffers, TimeProv
                 Step.Collect => Collect(),
                 _ => Release(),
             };
-        return PollInterval;
     }
 
     Step TrimBuffersIfGrown(long used)

@@ -23,7 +23,7 @@ static partial class MappedCode
 
     /// <summary>
     /// Returns the address ranges of the read-only mappings that equal their files. Relocations and breakpoints leave
-    /// anonymous pages in a mapping, which would be lost.
+    /// anonymous pages in a mapping, which would be lost. Those pages are either resident or swapped out.
     /// </summary>
     /// <param name="smaps">The lines of /proc/PID/smaps.</param>
     internal static IEnumerable<(nuint Start, nuint End)> Unmodified(IEnumerable<string> smaps, string? executable)
@@ -31,9 +31,12 @@ static partial class MappedCode
         string[]? range = null;
         foreach (var line in smaps)
         {
-            if (line.StartsWith("Anonymous:", StringComparison.Ordinal))
+            var isZero = line.EndsWith(" 0 kB", StringComparison.Ordinal);
+            if (line.StartsWith("Anonymous:", StringComparison.Ordinal) && !isZero)
+                range = null;
+            else if (line.StartsWith("Swap:", StringComparison.Ordinal))
             {
-                if (range is [var start, var end] && line.EndsWith(" 0 kB", StringComparison.Ordinal))
+                if (range is [var start, var end] && isZero)
                     yield return (Address(start), Address(end));
                 range = null;
             }

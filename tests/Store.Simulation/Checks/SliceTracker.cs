@@ -71,7 +71,7 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
             Count(running = command!);
         var step = new SliceStep(
             Effective: wasPlanning && !IsPlanning ? running
-                : IsPlanning && command == running ? null
+                : IsPlanning && ReferenceEquals(command, running) ? null
                 : command,
             Finished: IsSlicing ? null : running,
             LacksSpaceAt: error == StoreError.NoSpace ? before.Incomplete?.Revision : null
