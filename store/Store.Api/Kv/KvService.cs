@@ -293,14 +293,13 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         if (request.Limit is > 0 and <= MaxRowsWithoutPermit)
             return (request.Limit, 0);
         var view = node.View;
-        var rows = view.Range(
-            new()
-            {
-                Key = request.Key,
-                RangeEnd = request.RangeEnd,
-                CountOnly = true,
-            }
-        ).Count;
+        var count = new RangeRequest
+        {
+            Key = request.Key,
+            RangeEnd = request.RangeEnd,
+            CountOnly = true,
+        };
+        var rows = view.IsLocked(count) ? view.CountKeysInRange(count) : view.Range(count).Count;
         if (request.Limit > 0)
             rows = Math.Min(rows, request.Limit);
         return (rows, rows <= MaxRowsWithoutPermit ? 0 : view.LiveBytes / Math.Max(1, view.KeyCount) * rows);

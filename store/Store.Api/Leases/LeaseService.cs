@@ -102,7 +102,16 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
         var last = ReadOnlyMemory<byte>.Empty;
         while (true)
         {
-            var page = await node.ReadLeasesAsync(leases => leases.Find(id)?.KeysAfter(last.Span, PageSize) ?? []);
+            var (page, view) = await node.ReadLeasesAsync(leases =>
+                (leases.Find(id)?.KeysAfter(last.Span, PageSize) ?? [], leases.View)
+            );
+            // The page may list keys that a sliced command has yet to delete.
+            if (view.Incomplete is { } sliced && page.Any(key => sliced.Keys.Contains(key.Span)))
+            {
+                if (await node.UnlockedViewAsync(next => IsStill(next, sliced), call.Aborted) is null)
+                    return StoreError.Timeout;
+                continue;
+            }
             // Check the permission again, because keys may have been attached to the lease since the request was
             // authorized.
             if (call.CheckRead(node.View.Auth, page) is not StoreError.None and var denied)
@@ -113,6 +122,8 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
             last = page[^1];
             call.Aborted.ThrowIfCancellationRequested();
         }
+
+        static bool IsStill(StateView view, IncompleteRevision sliced) => view.CompleteRevision < sliced.Revision;
     }
 
     /// <summary>

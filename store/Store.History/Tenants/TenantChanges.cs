@@ -32,6 +32,8 @@ sealed class TenantChanges(INode node, Tenant tenant)
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        if (await node.UnlockedViewAsync(IsLocked, cancellationToken) is null)
+            throw StatusMapping.ToException(StoreError.Timeout);
         for (var rest = tenant.Keys; ReadPage(rest, revision) is [.., var last] page; )
         {
             foreach (var key in page)
@@ -45,6 +47,8 @@ sealed class TenantChanges(INode node, Tenant tenant)
     /// <summary>Compares with the tenant's keys in a backup.</summary>
     public IAsyncEnumerable<KeyVersions> SinceAsync(RangeSnapshot backup, CancellationToken cancellationToken) =>
         KeyMergeJoin.Join(backup.Keys, SinceAsync(0, cancellationToken).Select(key => key.New!));
+
+    bool IsLocked(StateView view) => view.Incomplete?.Keys.Overlaps(tenant.Keys) == true;
 
     List<KeyVersions> ReadPage(KeySpan keys, long revision)
     {

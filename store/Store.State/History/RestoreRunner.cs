@@ -45,10 +45,12 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, Tenant
 
     /// <summary>
     /// Plans or writes the next slice. Planning can return <c>PermissionDenied</c>, <c>PlanOutdated</c> or
-    /// <c>NoSpace</c>.
+    /// <c>NoSpace</c>. Returns <c>Compacted</c> if a salvage has discarded the history in the meantime.
     /// </summary>
     public StoreError Continue(SlicedCommand sliced)
     {
+        if (sliced.Command.Restore.ToRevision < store.Floors.Lowest)
+            return StoreError.Compacted;
         if (sliced.Revision > 0)
         {
             WriteSlice(sliced);

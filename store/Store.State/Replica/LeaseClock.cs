@@ -122,6 +122,9 @@ sealed class LeaseClock(int tickMilliseconds)
         return expired;
     }
 
+    /// <summary>Makes <see cref="TakeExpired"/> return an expired lease again without the usual delay.</summary>
+    public void Requeue(LeaseId id, long now) => expirations.Enqueue(id, (now, id.Value));
+
     /// <summary>Returns the leases that are due for a checkpoint, with their remaining TTLs in seconds.</summary>
     public List<(LeaseId Id, long RemainingSeconds)> TakeCheckpoints(long now, int maxCount)
     {

@@ -98,6 +98,7 @@ public sealed partial class Replica
     {
         leases.Clear();
         ttlResets.Clear();
+        revoking.Clear();
         (comparison, disputed) = (null, false);
         lastChange = LogIndex.Zero;
         (hasExpired, revokingUntil, slicingUntil) = (false, LogIndex.Zero, LogIndex.Zero);
@@ -148,11 +149,14 @@ public sealed partial class Replica
                 leases.Track(new(granted.ID), granted.TTL, granted.TTL, now, 0);
             foreach (var lease in results[i].Imported ?? [])
                 leases.Track(lease.Id, lease.GrantedSeconds, lease.GrantedSeconds, now, 0);
+            wasRevocationLocked |= results[i] is { Error: StoreError.KeysLocked, RequestId: 0 };
             if (results[i].Revoked is not { IsNone: false } revoked)
                 continue;
             leases.Remove(revoked);
             ttlResets.Remove(revoked);
+            revoking.Remove(revoked);
         }
+        RequeueLockedRevocations();
         RevokeExpired();
     }
 

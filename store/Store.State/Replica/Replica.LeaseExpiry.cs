@@ -23,6 +23,23 @@ public sealed partial class Replica
     /// <summary>The index of the last entry in the in-flight batch.</summary>
     LogIndex revokingUntil;
 
+    /// <summary>The leases whose revocation has been proposed but has not taken effect.</summary>
+    readonly HashSet<LeaseId> revoking = [];
+
+    /// <summary>Whether an entry of the leader, which may be one of those revocations, found its keys locked.</summary>
+    bool wasRevocationLocked;
+
+    /// <summary>Schedules the locked revocations again, once the sliced command has finished.</summary>
+    void RequeueLockedRevocations()
+    {
+        if (!wasRevocationLocked || state.IsSlicing)
+            return;
+        foreach (var id in revoking)
+            leases.Requeue(id, now);
+        revoking.Clear();
+        (wasRevocationLocked, hasExpired, nextLeaseCheckTick) = (false, false, now + YieldTicks);
+    }
+
     void RevokeExpired()
     {
         if (!hasExpired || state.Applied < revokingUntil || raft.Role != RaftRole.Leader || removed)
@@ -44,8 +61,10 @@ public sealed partial class Replica
             if (state.FindLease(id) is not { } lease)
             {
                 leases.Remove(id);
+                revoking.Remove(id);
                 continue;
             }
+            revoking.Add(id);
             var command = new Command { LeaseRevoke = new() { ID = id.Value } };
             state.PrepareProposal(command, LeaseId.None);
             batch.Add(new(EntryKind.Normal, command.ToByteArray()));

@@ -38,6 +38,8 @@ public sealed partial class Replica
         }
 
         pending.Add(requestId, command, now);
+        if (TryQueueBehindLocked(requestId))
+            return;
         proposals.Add(new(EntryKind.Normal, command));
         proposalIds.Add(requestId);
         proposalsArrived = true;

@@ -127,6 +127,7 @@ public sealed partial class Replica
         raft.Tick();
         clocks.Observe(state.LatestTimedRevision, Clock.MonotonicMs);
         ObserveLeadership();
+        LockedTick();
         ExpireRequests();
         if (reads.Retry(now, immediately: false) is { } context)
         {

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Protocol.Replicated;
 
 namespace Store.State;
 
@@ -39,6 +40,8 @@ sealed class LostRowScan
         var progress = checkpoint.Meta().FirstOrDefault(row => row.Key.SequenceEqual(MetaKeys.CompactionProgress));
         if (progress.Value is not null)
             (reached, deletedUpTo) = Compactor.DecodeProgress(progress.Value);
+        if (checkpoint.Meta().FirstOrDefault(row => row.Key.SequenceEqual(MetaKeys.SlicedCommand)).Value is { } sliced)
+            Sliced = SlicedCommand.Parser.ParseFrom(sliced);
         Metadata = checkpoint.LostMetadata();
         isTotalPartial =
             Metadata.HasFlag(LostMetadata.Authentication)
@@ -58,6 +61,9 @@ sealed class LostRowScan
     public SalvageCheckpoint Checkpoint { get; }
 
     public LostMetadata Metadata { get; }
+
+    /// <summary>The command that was being applied in slices at the checkpoint, if any.</summary>
+    public SlicedCommand? Sliced { get; }
 
     public IReadOnlyList<LostRevisions> Lost { get; } = [];
 
@@ -132,11 +138,17 @@ sealed class LostRowScan
         if (after == before with { Sub = before.Sub + 1 })
             return false;
         var next = Math.Max(Math.Max(before.Main.Value, SparseUpTo), Revision.Initial.Value) + 1;
-        if (after.Main.Value > SparseUpTo && after != new RowId(new(next), 0))
+        // An incomplete revision lacks the rows that its remaining slices will write, which may be all of them.
+        var incomplete = Sliced?.Revision ?? -1;
+        var isIncomplete =
+            after.Main.Value == incomplete
+                ? next >= incomplete
+                : next == incomplete && after == new RowId(new(next + 1), 0);
+        if (after.Main.Value > SparseUpTo && after != new RowId(new(next), 0) && !isIncomplete)
             return true;
         // Between consecutive revisions, only the last rows of the earlier revision can be missing. In that case an
         // unreadable range starts at that revision.
-        var isSparse = before.Main.Value <= SparseUpTo;
+        var isSparse = before.Main.Value <= SparseUpTo || isIncomplete;
         return unreadable.Exists(range =>
             range.FirstRow.CompareTo(after) < 0
             && range.LastRow.CompareTo(before) > 0

@@ -18,8 +18,26 @@ sealed class SalvageReplay(StateMachine state, LostRowScan scan)
 
     public SortedSet<ByteString> Unverified { get; } = new(scan.Unverified, KeySpan.KeyOrder);
 
-    public void Apply(Entry entry)
+    /// <summary>
+    /// Ends a restore that was running at the checkpoint if the history that it reads is damaged. It may have written
+    /// only some of its keys, so all of them are unverified.
+    /// </summary>
+    public void AbandonDamagedRestore()
     {
+        if (scan.Sliced?.Command.Restore is not { } restore || restore.ToRevision >= State.View.Compacted.Value)
+            return;
+        State.FinishSlices();
+        IsExact = false;
+        Unverified.UnionWith(KeysIn(State.View, restore.Key, restore.RangeEnd));
+    }
+
+    /// <param name="isRepeated">
+    /// Whether the request occurs again later in the log, which shows that this entry found its keys locked.
+    /// </param>
+    public void Apply(Entry entry, bool isRepeated)
+    {
+        if (isRepeated)
+            entry = entry with { Data = default };
         // Renumber the entry, because the state machine requires consecutive indexes.
         Entry[] renumbered = [entry with { Index = State.Applied.Next }];
         var before = State.View;

@@ -40,6 +40,7 @@ public sealed class StateSalvage
         rows = new(scratch);
         replay = new(rows.Load(scan), scan);
         (Index, Term) = (scan.Checkpoint.Index, new(scan.Checkpoint.Metadata.Term));
+        replay.AbandonDamagedRestore();
         Replay();
         replay.State.FinishSlices();
         lostKeys = [.. scan.LostChanges.Keys.Where(HasLostValue)];
@@ -111,14 +112,16 @@ public sealed class StateSalvage
 
     void Replay()
     {
-        foreach (var entry in log.Entries.Where(entry => entry.Index > scan.Checkpoint.Index))
+        var entries = log.Entries.Where(entry => entry.Index > scan.Checkpoint.Index).ToList();
+        var repeated = RepeatedRequests(entries.Where(entry => !log.PossiblyOverwritten.Contains(entry.Index)));
+        foreach (var entry in entries)
         {
             var hasOtherVoters = replay.State.Config.Voters.Count > 1;
             if (hasOtherVoters && entry.Index > newest.Index && log.PossiblyOverwritten.Contains(entry.Index))
                 continue;
             if (entry.Index > Index.Next)
                 RecordLostEntries(entry.Index - 1);
-            replay.Apply(entry);
+            replay.Apply(entry, repeated.Contains(entry.Index));
             (Index, Term) = (entry.Index, entry.Term);
         }
         if (!log.IsEndKnown || log.Last < Index)
@@ -128,6 +131,19 @@ public sealed class StateSalvage
         else if (lostEntries.Count == 0 && NewerRows().Any())
             RecordLostEntries(last: null);
     }
+
+    /// <summary>Returns the entries whose command is proposed again by a later entry.</summary>
+    static HashSet<LogIndex> RepeatedRequests(IEnumerable<Entry> entries) =>
+        [
+            .. entries
+                .Where(entry => entry.Kind == EntryKind.Normal)
+                .GroupBy(entry => LoggedCommand.TryRead(entry.Data)?.RequestId ?? 0)
+                .Where(request => request.Key != 0)
+                .SelectMany(request => request.SkipLast(1).Where(each => IsSame(each, request.Last())))
+                .Select(entry => entry.Index),
+        ];
+
+    static bool IsSame(Entry a, Entry b) => a.Data.Span.SequenceEqual(b.Data.Span);
 
     /// <summary>
     /// Records that the entries after <see cref="Index"/>, up to <paramref name="last"/>, are missing.

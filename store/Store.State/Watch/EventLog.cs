@@ -107,7 +107,10 @@ public sealed partial class EventLog : IEventHistory
     /// <summary>The latest compaction revision, which determines what <see cref="Read"/> can return.</summary>
     public Revision Compacted => published.InUse.Latest.Compacted;
 
-    public IncompleteRevision? Incomplete => published.InUse.Latest.Incomplete;
+    /// <summary>
+    /// The revision that is incomplete in the state that <see cref="Read"/> uses, even if a snapshot has replaced it.
+    /// </summary>
+    public IncompleteRevision? Incomplete => published.Latest.Incomplete;
 
     public Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         new(published.InUse.Latest.CompactionPoints.HighestIn(key, rangeEnd));

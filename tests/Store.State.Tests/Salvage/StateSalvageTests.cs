@@ -96,6 +96,76 @@ public sealed class StateSalvageTests
         Assert.Equal(3u, restored.Tenant("c").Id);
     }
 
+    [Fact]
+    public void The_rows_that_a_sliced_command_has_yet_to_write_do_not_count_as_data_loss()
+    {
+        PutKeys("v");
+        var txn = new Command { SliceKeys = 2, Txn = new() };
+        txn.Txn.Success.Add([
+            new()
+            {
+                RequestDeleteRange = new() { Key = Machine.Text("a"), RangeEnd = Machine.Text("b") },
+            },
+            new() { RequestPut = new() { Key = Machine.Text("new") } },
+        ]);
+        Assert.Equal(StoreError.SlicesRemain, machine.Run(txn).Error);
+
+        var (salvage, restored) = Salvage(machine);
+
+        Assert.True(salvage.Losses.IsEmpty);
+        Assert.Equal("new= old=v", restored.Dump());
+    }
+
+    [Fact]
+    public void A_running_restore_whose_history_is_damaged_is_abandoned_and_reported()
+    {
+        PutKeys("first");
+        var before = machine.View.Revision;
+        PutKeys("second");
+        var lost = machine.Put("old", "again").Revision;
+        machine.Put("old", "last");
+        var restore = new Restore
+        {
+            Key = Machine.Text("a"),
+            RangeEnd = Machine.Text("b"),
+            ToRevision = before.Value,
+            DeleteNew = true,
+        };
+        Assert.Equal(StoreError.SlicesRemain, machine.Run(new() { SliceKeys = 2, Restore = restore }).Error);
+        Lose(machine, Table.Revisions, Row.EngineKey(new(lost, 0)));
+
+        var (salvage, restored) = Salvage(machine);
+
+        Assert.Equal(machine.Dump(), restored.Dump());
+        Assert.Equal(10, salvage.Losses.UnverifiedKeys.Count(key => key[0] == 'a'));
+    }
+
+    [Fact]
+    public void An_inexact_replay_applies_a_command_that_was_locked_only_once()
+    {
+        PutKeys("v");
+        var put = ReplicaTrio.Put(requestId: 7, "a9");
+        var delete = new Command
+        {
+            SliceKeys = 2,
+            DeleteRange = new() { Key = Machine.Text("a"), RangeEnd = Machine.Text("b") },
+        };
+        Command[] commands = [delete, put, .. Enumerable.Repeat(new Command { NextSlice = new() }, 5), put];
+        var entries = commands.Select((each, i) => Machine.Entry(machine.State.Applied.Value + 1 + (ulong)i, each));
+        var log = new SalvagedLog([.. entries], entries.Last().Index, IsEndKnown: true);
+        var unreadable = new UnreadableRange(Table.Meta, MetaKeys.RevisionTime(new(1)), null, 0);
+
+        var salvage = new StateSalvage(new Tables(machine.Engine, [unreadable]), log, new MemoryEngine());
+
+        Assert.Equal(machine.View.Revision.Value + 2, salvage.View.Revision.Value);
+    }
+
+    void PutKeys(string value)
+    {
+        for (var i = 0; i < 10; i++)
+            machine.Put($"a{i}", value);
+    }
+
     static Machine WithTenants()
     {
         var source = TenantSteps.Start();

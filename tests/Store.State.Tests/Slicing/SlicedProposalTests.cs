@@ -84,8 +84,8 @@ public sealed class SlicedProposalTests
     {
         var leader = trio.Leader;
         var ticksPerSlice = (int)(ReplicaTrio.Options(trio.Ids[0]).RequestTimeoutTicks / 10);
-        leader.Propose(Delete());
-        while (!trio.HasReply(Deletion))
+        ProposeAll(leader);
+        while (!trio.HasReply(SameKey))
         {
             var applied = leader.State.Applied;
             trio.SettleUntil(() => leader.State.Applied > applied);
@@ -93,18 +93,71 @@ public sealed class SlicedProposalTests
                 leader.Tick();
         }
 
-        Assert.Equal(StoreError.None, trio.ReplyTo(Deletion).Error);
+        AssertAppliedOnce();
     }
 
-    static Command Delete() =>
+    [Fact]
+    public void The_large_commands_of_one_member_do_not_starve_the_requests_of_another()
+    {
+        const ulong Compaction = 200;
+        // The trio runs its last member only when the others have nothing to do, which makes it the slowest.
+        trio.Leader.TransferLeadership(requestId: 300, trio.Ids[0]);
+        trio.Tick(2);
+        for (var i = 0; i < 4; i++)
+            trio.Leader.Propose(Delete(Deletion + (ulong)i, $"a{i}", $"a{i + 1}"));
+        trio.SettleUntil(() => trio.Leader.State.IsSlicing);
+        var compaction = new Command
+        {
+            RequestId = Compaction,
+            Compaction = new() { Revision = 2 },
+        };
+        trio[trio.Ids[^1]].Propose(compaction);
+        trio.Settle();
+        trio.Tick(10);
+
+        Assert.True(trio.ReplyTo(Compaction).Result!.Index < trio.ReplyTo(Deletion + 1).Result!.Index);
+        Assert.Equal(0, trio.Leader.State.View.KeyCount);
+    }
+
+    [Fact]
+    public void Large_leases_that_expire_together_are_revoked_without_delay()
+    {
+        const int Leases = 4;
+        var cluster = new ReplicaTrio(options: options => options with { State = new() { SliceKeys = 2 } });
+        var requestId = 0UL;
+        for (var lease = 1; lease <= Leases; lease++)
+        {
+            cluster.Leader.Propose(
+                new()
+                {
+                    RequestId = ++requestId,
+                    LeaseGrant = new() { ID = lease, TTL = 3 },
+                }
+            );
+            for (var key = 0; key < 10; key++)
+            {
+                var put = ReplicaTrio.Put(++requestId, $"{lease}/{key}");
+                put.Put.Lease = lease;
+                cluster.Leader.Propose(put);
+            }
+        }
+        cluster.Settle();
+        Assert.Equal(Leases * 10, cluster.Leader.State.View.KeyCount);
+
+        cluster.Tick(50);
+
+        Assert.Equal(0, cluster.Leader.State.View.KeyCount);
+    }
+
+    static Command Delete(ulong requestId = Deletion, string key = "a", string end = "b") =>
         new()
         {
-            RequestId = Deletion,
+            RequestId = requestId,
             SliceKeys = 2,
             DeleteRange = new()
             {
-                Key = Machine.Text("a"),
-                RangeEnd = Machine.Text("b"),
+                Key = Machine.Text(key),
+                RangeEnd = Machine.Text(end),
                 PrevKv = true,
             },
         };

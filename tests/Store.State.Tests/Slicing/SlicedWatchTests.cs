@@ -77,6 +77,18 @@ public sealed class SlicedWatchTests
         );
     }
 
+    [Fact]
+    public void The_events_of_a_replaced_state_stay_incomplete()
+    {
+        StartDeletion();
+        var installed = new Machine(engine: machine.Engine.Fork());
+        installed.State.FinishSlices();
+
+        machine.State.ReplaceWith(installed.State);
+
+        Assert.Equal(Sliced, machine.View.Events.Incomplete?.Revision.Value);
+    }
+
     void StartDeletion()
     {
         var delete = new Command
