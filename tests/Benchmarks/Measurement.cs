@@ -16,6 +16,9 @@ sealed record Measurement(Contender Contender, int Members, string Workload, int
     /// <summary>The highest resident memory usage of any member.</summary>
     public long ResidentBytes { get; set; }
 
+    /// <summary>For the idle workload, the highest anonymous memory usage, which the kernel cannot reclaim.</summary>
+    public long AnonymousBytes { get; init; }
+
     /// <summary>For the burst workload, how much the resident memory exceeds that before the burst.</summary>
     public long ResidentGrowthBytes { get; init; }
 

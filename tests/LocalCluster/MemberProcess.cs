@@ -234,6 +234,9 @@ public sealed partial class MemberProcess : IAsyncDisposable
     /// <summary>Returns the current resident set size (VmRSS) in bytes.</summary>
     public long ResidentBytes() => StatusBytes("VmRSS:");
 
+    /// <summary>Returns the part of the resident set that is not backed by a file (RssAnon), in bytes.</summary>
+    public long AnonymousBytes() => StatusBytes("RssAnon:");
+
     /// <summary>Returns the peak resident set size (VmHWM) in bytes.</summary>
     public long PeakResidentBytes() => StatusBytes("VmHWM:");
 

@@ -18,6 +18,7 @@ static class Goals
     static readonly Metric EventsPerCpu = new("events per CPU second", "N0", m => m.Succeeded / m.Cpu.TotalSeconds);
     static readonly Metric MemberCpu = new("CPU of a member, % of a core", "N2", m => m.MemberCpuPercent);
     static readonly Metric Resident = new("resident MiB of a member", "N0", m => m.ResidentBytes / MiB);
+    static readonly Metric Anonymous = new("anonymous MiB of a member", "N0", m => m.AnonymousBytes / MiB);
     static readonly Metric Growth = new(
         "growth in resident MiB",
         "N1",
@@ -49,6 +50,7 @@ static class Goals
         new("range", [64, 256], Cpu, Goal.AtMost(0.2)),
         new("watch", [1, 16], Throughput, Goal.AtLeast(1)),
         new("watch", [1, 16], EventsPerCpu, Goal.AtLeast(3)),
+        new("idle", [0], Anonymous, Goal.AtMost(1)),
         new("memory", [300_000], Resident, Goal.AtMost(1)),
     ];
 

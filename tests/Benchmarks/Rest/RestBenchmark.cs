@@ -80,6 +80,7 @@ sealed class RestBenchmark(Options options, int size) : IAsyncDisposable
         var measurement = new Measurement(target.Contender, size, "idle", 0)
         {
             ResidentBytes = target.ResidentBytes().Max(),
+            AnonymousBytes = target.Cluster.Members.Max(member => member.AnonymousBytes()),
         };
         measurement.Add(new(0, 0, elapsed, new()), target.Cpu() - cpuBefore);
         return measurement;
