@@ -70,8 +70,19 @@ sealed partial class ConsoleProxy : IDisposable
 
     async Task RespondAsync(HttpListenerContext http, CancellationToken cancellation)
     {
-        var request = http.Request;
-        using var response = http.Response;
+        try
+        {
+            await RouteAsync(http.Request, http.Response, cancellation);
+        }
+        finally
+        {
+            // Dispose would abort the connection. If it already carries the next request, that gets an empty 200 OK.
+            http.Response.Close();
+        }
+    }
+
+    async Task RouteAsync(HttpListenerRequest request, HttpListenerResponse response, CancellationToken cancellation)
+    {
         var isSameOrigin =
             request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin"
             && (request.Headers["Origin"] ?? origin) == origin;

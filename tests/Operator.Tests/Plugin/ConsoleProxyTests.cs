@@ -48,6 +48,24 @@ public sealed class ConsoleProxyTests
     }
 
     [Fact]
+    public async Task Every_request_on_a_reused_connection_gets_its_own_response()
+    {
+        using var proxy = Serve();
+        using var browser = new HttpClient();
+        var data = new Uri(new Uri(proxy.Link), "/v3/kv/range");
+        await Parallel.ForAsync(
+            0,
+            2_000,
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = Cancellation },
+            async (_, cancellation) =>
+            {
+                using var response = await browser.PostAsync(data, null, cancellation);
+                Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+            }
+        );
+    }
+
+    [Fact]
     public async Task The_proxy_authenticates_as_root_for_the_session_but_not_for_pages()
     {
         using var proxy = Serve(rootPassword: "password");
