@@ -30,7 +30,7 @@ static class ChunkFile
         try
         {
             Disk.Try(path, "cannot be written", () => WriteTempFile(tempPath, chunks));
-            Disk.Rename(tempPath, path);
+            ObsoleteFile.Remove(path, () => Disk.Rename(tempPath, path));
         }
         catch (StorageException)
         {
@@ -60,6 +60,8 @@ static class ChunkFile
                 continue;
             file.Flush();
             Disk.DataSync(file.SafeFileHandle, tempPath);
+            // The file is read only at startup, so it should not displace table files from the page cache.
+            _ = LibC.Advise(file.SafeFileHandle, 0, 0, LibC.DontNeed);
             unsynced = 0;
         }
         file.Flush();

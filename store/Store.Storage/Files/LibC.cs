@@ -53,6 +53,34 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int StatFileSystem(string path, out FileSystemStatus status);
 
+    /// <summary>The AT_EMPTY_PATH flag, and the mask STATX_NLINK | STATX_SIZE.</summary>
+    internal const int EmptyPath = 0x1000,
+        LinksAndSize = 0x204;
+
+    /// <summary>The statx structure, which has the same layout on all architectures.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    internal readonly record struct FileStatus(
+        [field: FieldOffset(0)] int Mask,
+        [field: FieldOffset(16)] uint Links,
+        [field: FieldOffset(40)] long Size
+    );
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int StatFile(SafeHandle directory, string path, int flags, int mask, out FileStatus status);
+
+    [LibraryImport("libc", EntryPoint = "ftruncate")]
+    internal static partial int Truncate(SafeHandle file, long length);
+
+    /// <summary>The commands F_SETSIG and F_SETLEASE, and their arguments SIGURG, F_WRLCK and F_UNLCK.</summary>
+    internal const int SetSignal = 10,
+        SetLease = 1024,
+        UrgentSignal = 23,
+        WriteLease = 1,
+        NoLease = 2;
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    internal static partial int Control(SafeHandle file, int command, nint argument);
+
     /// <summary>The FALLOC_FL_KEEP_SIZE flag and the EOPNOTSUPP error code.</summary>
     internal const int KeepSize = 1,
         NotSupported = 95;

@@ -1,7 +1,7 @@
 namespace Store.Storage;
 
 /// <summary>
-/// Deletes old segments in the background, because freeing 64 MiB can take the file system several milliseconds.
+/// Deletes old segments in the background, because each is freed gradually as an <see cref="ObsoleteFile"/>.
 /// Segments are deleted oldest first, and each deletion is synced before the next. Otherwise the deletions could reach
 /// the disk out of order, and a crash would leave a gap in the WAL.
 /// </summary>
@@ -19,11 +19,14 @@ sealed class SegmentRemover : IDisposable
             {
                 before.GetAwaiter().GetResult();
                 foreach (var path in oldestFirst)
-                {
-                    Disk.Try(path, "cannot be deleted", () => File.Delete(path));
-                    Disk.SyncDirectory(directory);
-                }
+                    ObsoleteFile.Remove(path, () =>
+                    {
+                        Disk.Try(path, "cannot be deleted", () => File.Delete(path));
+                        Disk.SyncDirectory(directory);
+                    });
             },
+            CancellationToken.None,
+            TaskContinuationOptions.LongRunning,
             TaskScheduler.Default
         );
     }
