@@ -1,6 +1,6 @@
 # The source of benchmark.svg. `make pictures` sets "ratios" to a file with a label and a throughput ratio per line.
 set terminal svg size 860,320 font "Helvetica,13" background "white"
-set title "Throughput relative to etcd, by workload and concurrent requests (3 members; higher is better)"
+set title "Throughput relative to etcd, by workload and concurrent requests (3 members, TLS; higher is better)"
 set style data histograms
 set style histogram clustered gap 1
 set style fill solid noborder
