@@ -114,11 +114,13 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task Exceeding_the_quota_raises_a_NOSPACE_alarm_that_a_client_can_list_and_disarm()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--quota-backend-bytes=500");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--quota-backend-bytes=100000");
         using var channel = GrpcChannel.ForAddress(store.Url);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
+        // In an empty store, the next command of the leader would clear the alarm.
+        await kv.PutAsync(new() { Key = Text("b"), Value = Text(new('v', 95_000)) }, cancellationToken: Token);
         var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
-            await kv.PutAsync(new() { Key = Text("a"), Value = Text(new('v', 600)) }, cancellationToken: Token)
+            await kv.PutAsync(new() { Key = Text("a"), Value = Text(new('v', 10_000)) }, cancellationToken: Token)
         );
         Assert.Equal("etcdserver: mvcc: database space exceeded", rejected.Status.Detail);
         var status = await maintenance.StatusAsync(new(), cancellationToken: Token);
