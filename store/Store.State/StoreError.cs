@@ -122,7 +122,7 @@ public enum StoreError
     /// </summary>
     MemberRebuilding,
 
-    /// <summary>The caller's tenant is fenced by a restore, import or deletion.</summary>
+    /// <summary>The caller's tenant is fenced by a restore, import, deletion or move.</summary>
     TenantUnavailable,
     TenantLeaseLimit,
     TenantWatchLimit,
@@ -153,4 +153,28 @@ public enum StoreError
 
     /// <summary>The command is being applied in slices. The last slice returns its result.</summary>
     SlicesRemain,
+
+    /// <summary>The cluster is a standby, and the request is a write or a linearizable read.</summary>
+    NotPrimary,
+
+    /// <summary>The cluster is a standby whose data is incomplete.</summary>
+    StandbyCopying,
+
+    /// <summary>The cluster has been fenced by a switchover, or knows that another cluster has been promoted.</summary>
+    ClusterFenced,
+    LinkNotFound,
+
+    /// <summary>The request conflicts with what the link is doing.</summary>
+    LinkBusy,
+
+    /// <summary>The link or the data has changed since the request was prepared.</summary>
+    LinkChanged,
+
+    /// <summary>The source no longer has the identity that the target expects.</summary>
+    SourceChanged,
+
+    /// <summary>The source is not the primary, is fenced for another target, or the attempt was canceled.</summary>
+    FenceRejected,
+    InvalidBatch,
+    RoleTenantsDisabled,
 }

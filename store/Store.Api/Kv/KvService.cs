@@ -274,6 +274,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             call.Trace?.Enter(RequestSteps.WaitingForLeader);
             if (await node.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
                 return notReady;
+            if (node.CheckServes(call) is not StoreError.None and var fenced)
+                return fenced;
         }
         if (call.Connection?.Memory is { } buffers && !await buffers.WaitForCapacityAsync(options.RequestTimeout))
             return StoreError.TooManyRequests;

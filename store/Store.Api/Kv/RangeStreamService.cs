@@ -24,6 +24,8 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
         KvMetrics.Ranges.Add();
         if (!request.Serializable && await node.ReadIndexAsync(call) is not StoreError.None and var error)
             throw StatusMapping.ToException(error);
+        if (!request.Serializable)
+            node.CheckServes(call).ThrowIfFailed();
         // Reserve memory for one chunk, its copy in the connection's buffer, and the row metadata of a sorted range.
         using var permit = await call.AcquireAsync(
             flow.Bytes.Responses,

@@ -89,6 +89,8 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
         var id = new LeaseId(response.ID);
         if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
+        if (node.CheckServes(call) is not StoreError.None and var fenced)
+            return fenced;
         var cost = await node.ReadLeasesAsync(leases =>
             leases.Find(id) is { } lease ? lease.KeyCount * RowOverheadBytes + 2 * lease.KeyBytes : 0
         );

@@ -37,6 +37,7 @@ public sealed class TenantImporter(
         var job = new TenantJob(node, pacer, await BeginAsync(start, tenant, call), call.Aborted);
         // A purge is not retried. If it timed out and were applied late, it would delete imported keys.
         (await TenantDeletion.PurgeAsync(job)).ThrowIfFailed();
+        await RetryAsync(() => job.WriteAsync(new() { AboveRevision = start.Revision }), call);
         await RespondAsync(tenant, call);
         for (var isLast = false; !isLast && await requests.MoveNext(call.Aborted); )
         {
@@ -54,7 +55,7 @@ public sealed class TenantImporter(
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         var view = node.View;
         var tenant = view.Auth.Tenants.Find(start.Name) ?? throw StatusMapping.ToException(StoreError.TenantNotFound);
-        if (tenant.State == TenantState.Deleting)
+        if (tenant.State is TenantState.Deleting or TenantState.Moved)
             throw StatusMapping.ToException(StoreError.TenantBusy);
         if (!MayReplace(start, tenant) && (tenant.IsFenced || view.UsageOf(tenant.Id).Keys > 0))
             throw StatusMapping.ToException(tenant.IsFenced ? StoreError.TenantBusy : StoreError.TenantNotEmpty);

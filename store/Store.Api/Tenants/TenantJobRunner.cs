@@ -44,7 +44,11 @@ public sealed partial class TenantJobRunner(
         };
         while (!stopping.IsCancellationRequested)
         {
-            await SynchronizeAsync(node.View.Auth.Tenants);
+            // A standby's tenants only mirror the operations that run at its primary.
+            var view = node.View;
+            await SynchronizeAsync(
+                view.Replication.WriteError == StoreError.None ? view.Auth.Tenants : TenantDirectory.Empty
+            );
             await ((Task)changed.WaitAsync(CheckInterval, stopping)).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing
             );

@@ -43,17 +43,25 @@ public sealed class AutoCompactor(
         var interval = options.AutoCompactionMode == AutoCompactionMode.Revision ? RevisionInterval : samples.Interval;
         samples.Add(loop.View.Revision);
         using var timer = new PeriodicTimer(interval, time);
-        var done = Revision.None;
+        var (done, generation) = (Revision.None, loop.View.Replication.Record.Generation);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            var current = loop.View.Revision;
+            var view = loop.View;
+            var (current, replication) = (view.Revision, view.Replication);
+            if (replication.Record.Generation != generation)
+                (samples, done, generation) = (
+                    new(options.AutoCompactionPeriod),
+                    Revision.None,
+                    replication.Record.Generation
+                );
             var target =
                 options.AutoCompactionMode == AutoCompactionMode.Revision
-                    ? new Revision(current.Value - options.AutoCompactionRevisions)
+                    ? replication.RevisionBefore(current, options.AutoCompactionRevisions)
                     : samples.Add(current);
             if (target <= done || target.Value <= 0 || loop.Status.Role != RaftRole.Leader)
                 continue;
-            if (!await CompactAsync(target))
+            // A standby takes its compaction points from its source.
+            if (replication.WriteError != StoreError.None || !await CompactAsync(target))
                 continue;
             done = target;
             samples.Compacted();

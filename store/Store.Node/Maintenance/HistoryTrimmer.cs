@@ -42,7 +42,7 @@ sealed class HistoryTrimmer(
 
     TimeSpan Poll(CancellationToken stopping)
     {
-        if (!loop.IsLeader)
+        if (!loop.IsLeader || loop.View.Replication.ReadError != StoreError.None)
             return FollowerTick;
         if (Next(loop.View) is not { } trim)
             return Tick;

@@ -72,6 +72,8 @@ sealed class EngineFlusher(
     {
         lock (gate)
         {
+            if (newest is not null && newest.Replication.Record.Generation != view.Replication.Record.Generation)
+                index = default;
             newest = view;
             // Save the key index when corruption is detected, so that the next startup does not have to read the
             // corrupt rows.

@@ -150,9 +150,12 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
             if (counted is not null)
                 return true;
         }
-        connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        RequestClose();
         return false;
     }
+
+    /// <summary>Closes the connection after its running requests. The client sends new ones on another.</summary>
+    public void RequestClose() => connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
 
     /// <summary>Removes the connection from its tenant.</summary>
     public void Leave()

@@ -33,20 +33,25 @@ public sealed class PinnedViewLimit(long maxBytes)
     /// <param name="range">
     /// The only range that the request reads, or <c>null</c> if it needs a view in which every revision is complete.
     /// </param>
-    /// <exception cref="Grpc.Core.RpcException">The keys remained locked until the request timed out.</exception>
+    /// <exception cref="Grpc.Core.RpcException">
+    /// The keys remained locked until the request timed out, or the cluster is a standby whose copy is incomplete.
+    /// </exception>
     public async ValueTask<PinnedView> PinAsync(INode node, HttpContext http, RangeRequest? range = null)
     {
         while (await node.UnlockedViewAsync(IsLocked, http.RequestAborted) is not null)
         {
             PinnedView view = null!;
             var read = Add(PinNewest, http.Abort, ClientConnection.GetClient(http));
-            if (!IsLocked(view.View))
+            var isCopying = view.View.Replication.IsCopying;
+            if (!IsLocked(view.View) && !isCopying)
             {
                 http.Response.RegisterForDispose(read);
                 return view;
             }
             view.Dispose();
             read.Dispose();
+            if (isCopying)
+                throw StatusMapping.ToException(StoreError.StandbyCopying);
 
             (long, long) PinNewest()
             {

@@ -21,7 +21,11 @@ public sealed record PipelineOptions(
     int MaxMessageBytes,
     SlowLogOptions SlowLog,
     CancellationToken Stopping
-);
+)
+{
+    /// <summary>Whether the member was started with <c>--standby-of</c>.</summary>
+    public bool HasStandbyFlag { get; init; }
+}
 
 /// <summary>
 /// Passes every call through the same stages and then invokes the method's handler, regardless of the transport.
@@ -45,6 +49,7 @@ public sealed class RpcPipeline(
         new FlowControlStage(node, flow),
         new DecodingStage(),
         new PreconditionStage(node, leaderLoss, options.Stopping),
+        new RoleStage(node, options.HasStandbyFlag),
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),
         new AuthorizationStage(access, options.MaxRequestBytes),

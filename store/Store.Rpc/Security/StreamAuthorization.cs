@@ -95,7 +95,8 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
         isRevoked |= !now.RetainsPermissions(earlier, user);
         if (now.TenantOf(user)?.Since == compared!.TenantOf(user)?.Since)
             return;
-        isRevoked |= FenceChanged is null;
+        // The clients of a moved tenant must reconnect, because this cluster will not send them events again.
+        isRevoked |= FenceChanged is null || now.TenantOf(user)?.State == Protocol.Tenants.TenantState.Moved;
         FenceChanged?.Invoke();
     }
 

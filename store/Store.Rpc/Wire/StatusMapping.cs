@@ -211,7 +211,10 @@ public static class StatusMapping
         },
         {
             StoreError.TenantUnavailable,
-            EtcdStatus(StatusCode.Unavailable, "the tenant is being restored, imported or deleted; try again later")
+            EtcdStatus(
+                StatusCode.Unavailable,
+                "the tenant is being restored, imported, moved or deleted; try again later"
+            )
         },
         {
             StoreError.TenantWatchLimit,
@@ -261,7 +264,7 @@ public static class StatusMapping
             StoreError.TenantBusy,
             EtcdStatus(
                 StatusCode.FailedPrecondition,
-                "the tenant is being restored, imported or deleted: wait until that operation has ended"
+                "the tenant is being restored, imported, moved or deleted: wait until that operation has ended"
             )
         },
         {
@@ -318,6 +321,64 @@ public static class StatusMapping
                 StatusCode.FailedPrecondition,
                 "tenants require authentication: run 'etcdctl auth enable' before you create one, and delete all"
                     + " tenants and disable role tenants before you disable it"
+            )
+        },
+        {
+            StoreError.NotPrimary,
+            EtcdStatus(
+                StatusCode.Unavailable,
+                "this cluster is a standby: send writes and linearizable reads to the primary"
+            )
+        },
+        {
+            StoreError.StandbyCopying,
+            EtcdStatus(StatusCode.Unavailable, "this cluster is a standby that is copying its source: try again later")
+        },
+        {
+            StoreError.ClusterFenced,
+            EtcdStatus(
+                StatusCode.Unavailable,
+                "this cluster has been fenced or its history has changed: connect to the primary"
+            )
+        },
+        {
+            StoreError.LinkNotFound,
+            EtcdStatus(StatusCode.FailedPrecondition, "the cluster or tenant does not follow a source")
+        },
+        {
+            StoreError.LinkBusy,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the link is in use: wait until a cancellation has ended, and promote a standby before you detach it"
+            )
+        },
+        {
+            StoreError.LinkChanged,
+            EtcdStatus(
+                StatusCode.Aborted,
+                "the link or the data has changed in the meantime: check the status and try again"
+            )
+        },
+        {
+            StoreError.SourceChanged,
+            EtcdStatus(StatusCode.Aborted, "the source has changed since the target last described it")
+        },
+        {
+            StoreError.FenceRejected,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the source is not the primary, is fenced for another target, or the switchover was canceled"
+            )
+        },
+        {
+            StoreError.InvalidBatch,
+            EtcdStatus(StatusCode.InvalidArgument, "the replicated changes are malformed or out of order")
+        },
+        {
+            StoreError.RoleTenantsDisabled,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the source is a role tenant: enable role tenants in this cluster with 'store tenant configure'"
             )
         },
     }.ToFrozenDictionary();

@@ -25,6 +25,6 @@ public sealed record ApplyResult(
     /// <summary>The ID of the lease that the entry revoked. Not set for other commands.</summary>
     public LeaseId Revoked { get; init; }
 
-    /// <summary>The leases that a tenant import granted. Not set for other commands.</summary>
-    public IReadOnlyList<LeaseInfo>? Imported { get; init; }
+    /// <summary>The leases that start with their full TTL, because they were imported or their hold ended.</summary>
+    public IReadOnlyList<LeaseInfo>? Started { get; init; }
 }

@@ -15,6 +15,7 @@ sealed class CommandApplier
     readonly MvccStore store;
     readonly LeaseTable leases;
     readonly ClusterTable cluster;
+    readonly ReplicationTable links;
     readonly Quota quota;
     readonly RevisionTimeWriter times;
     readonly ResponseMemoryLimit responseLimit;
@@ -27,25 +28,24 @@ sealed class CommandApplier
 
     public CommandApplier(
         AppliedBatch batch,
-        MvccStore store,
-        LeaseTable leases,
-        ClusterTable cluster,
-        AuthTable users,
-        UsageTable usage,
+        StateTables tables,
         Quota quota,
         RevisionTimeWriter times,
         ResponseMemoryLimit responseLimit
     )
     {
-        (this.store, this.leases, this.cluster, this.quota) = (store, leases, cluster, quota);
-        (this.times, this.responseLimit) = (times, responseLimit);
+        (store, leases, cluster, var users, var usage, links) = tables;
+        (this.quota, this.times, this.responseLimit) = (quota, times, responseLimit);
         auth = new(users, leases);
         tenantQuota = new(store, users, usage);
         keys = new(store, leases, usage, tenantQuota, responseLimit);
         Slices = new(batch, store, leases, keys, new(store, auth, quota, tenantQuota), responseLimit);
         compactions = new(store, users, usage, times);
-        tenants = new(store, keys, users, leases, usage);
+        tenants = new(tables, keys);
+        Replication = new(tables, keys, tenants, compactions, quota);
     }
+
+    public ReplicationRunner Replication { get; }
 
     public SliceRunner Slices { get; }
 
@@ -104,8 +104,9 @@ sealed class CommandApplier
             (StoreError.None, Operation.TokenGrant) => result with { Token = auth.GrantOf(command, index) },
             (StoreError.None, Operation.Tenant) when command.Tenant.Batch is { } batch => result with
             {
-                Imported = [.. batch.Leases.Select(grant => leases.Find(new(grant.ID))).OfType<LeaseInfo>()],
+                Started = [.. batch.Leases.Select(grant => leases.Find(new(grant.ID))).OfType<LeaseInfo>()],
             },
+            (StoreError.None, Operation.Replication) => result with { Started = Replication.Released },
             (StoreError.None, Operation.LeaseRevoke) => result with { Revoked = new(command.LeaseRevoke.ID) },
             _ => result,
         };
@@ -149,6 +150,8 @@ sealed class CommandApplier
         response = null;
         if (cluster.View.IsCorrupt && IsRejectedWhenCorrupt(command.OperationCase))
             return StoreError.CorruptCluster;
+        if (CheckRole(command) is not StoreError.None and var notServed)
+            return notServed;
         if (auth.Enabled && auth.Check(command) is not StoreError.None and var denied)
             return denied;
         var tenant = auth.View.TenantOf(command.Username);
@@ -175,6 +178,7 @@ sealed class CommandApplier
             Operation.Restore => Slices.StartRestore(command, out response),
             Operation.Compaction => Compact(command, out response),
             Operation.Tenant => tenants.Run(command.Tenant, index, out response),
+            Operation.Replication => Replication.Run(command, index, out response),
             Operation.LeaseGrant => Grant(command.LeaseGrant, tenant, out response),
             Operation.LeaseRevoke => Revoke(command.LeaseRevoke, out response),
             Operation.LeaseCheckpoint => Checkpoint(command.LeaseCheckpoint, out response),
@@ -188,6 +192,37 @@ sealed class CommandApplier
             ),
         };
     }
+
+    /// <summary>
+    /// Rejects the changes that only the cluster that serves a keyspace may make. This check is the fence: it takes
+    /// effect at the same log entry on every member. Operations that are not listed are rejected, so that a new one
+    /// cannot bypass it by omission.
+    /// </summary>
+    StoreError CheckRole(Command command) =>
+        command.OperationCase switch
+        {
+            Operation.LeaseRevoke => Replication.Leases.HoldOf(leases.Find(new(command.LeaseRevoke.ID))),
+            Operation.MemberAttributes
+            or Operation.ClusterVersion
+            or Operation.Downgrade
+            or Operation.Incarnation
+            or Operation.Divergence
+            or Operation.DiskSpace
+            or Operation.Alarm
+            or Operation.TokenGrant
+            or Operation.LeaseCheckpoint
+            or Operation.RevisionTime
+            or Operation.Replication
+            or Operation.None => StoreError.None,
+            // A fenced cluster keeps its history, from which the lost writes are listed.
+            Operation.Trim => links.View.ReadError,
+            // An administrator can secure a new standby before its source's users have been copied.
+            >= Operation.AuthEnable
+            and <= Operation.RoleRevokePermission
+                when ReplicationRunner.IsEmpty(store.Revision, auth.View, links.View) && links.View.IsCopying =>
+                StoreError.None,
+            _ => links.View.WriteError,
+        };
 
     /// <summary>
     /// Returns whether a command undoes a failed restore. It is exempt from the quota, because the restore may have
@@ -213,6 +248,8 @@ sealed class CommandApplier
         response = null;
         if (cluster.View.IsCorrupt)
             return StoreError.CorruptCluster;
+        if (links.View.WriteError is not StoreError.None and var notServed)
+            return notServed;
         // A put in this encoding has no user name, because it was proposed while authentication was disabled. Reject it
         // if authentication has been enabled since then.
         if (auth.Enabled)
@@ -373,6 +410,7 @@ sealed class CommandApplier
                 or Operation.Restore
                 or Operation.Compaction
                 or Operation.Tenant
+                or Operation.Replication
                 or Operation.LeaseGrant
                 or Operation.LeaseRevoke;
 }

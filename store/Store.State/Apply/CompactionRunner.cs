@@ -31,6 +31,14 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
         return StoreError.None;
     }
 
+    /// <summary>Raises the compaction points and the history floors to those of a standby's source.</summary>
+    public void Raise(RevisionMap points, RevisionMap floors)
+    {
+        store.RaisePoints(points);
+        if (store.Floors.Max(floors) != store.Floors)
+            RaiseFloors(floors);
+    }
+
     public void Trim(TrimHistory trim)
     {
         var revision = Math.Min(trim.Revision, store.Revision);

@@ -46,6 +46,13 @@ sealed class KeyValueWriter(
         return response;
     }
 
+    /// <inheritdoc cref="MvccStore.Replicate"/>
+    public void Replicate(in KeyValueFields fields, bool isDelete)
+    {
+        store.Replicate(fields, isDelete, out var previous);
+        Reattach(fields.Key, previous, fields.Lease);
+    }
+
     public DeleteRangeResponse DeleteRange(DeleteRangeRequest request)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);

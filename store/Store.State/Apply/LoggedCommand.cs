@@ -110,5 +110,5 @@ public static class LoggedCommand
             is >= Command.PutFieldNumber
                 and <= Command.ClusterVersionFieldNumber
                 or >= Command.DivergenceFieldNumber
-                and <= Command.TrimFieldNumber;
+                and <= Command.ReplicationFieldNumber;
 }

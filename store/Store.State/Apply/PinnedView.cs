@@ -46,6 +46,11 @@ public sealed class PinnedView : IDisposable
     public IEnumerable<LeaseInfo> Leases =>
         LeaseTable.Read(snapshot.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)));
 
+    internal LeaseInfo? FindLease(LeaseId id) =>
+        MetaKeys.Lease(id) is var key && snapshot.Get(Table.Meta, key) is { } row
+            ? LeaseTable.Read([new(key, row)]).Single()
+            : null;
+
     /// <summary>A reader that maps between revisions and wall-clock times.</summary>
     public RevisionTimeReader RevisionTimes => new((from, to) => snapshot.Scan(Table.Meta, from, to));
 

@@ -34,6 +34,14 @@ readonly struct StateGrowth(MvccStore store)
                 .Puts.Select(Classify)
                 .DefaultIfEmpty()
                 .Max(),
+            // A standby must keep up with its source for as long as the memory lasts.
+            Operation.Replication
+                when command.Replication.Step is { Batch.Changes.IsEmpty: false } or { Fragment: not null } => command
+                .Replication
+                .Step
+                .Tenant == 0
+                ? Growth.History
+                : Growth.Entries,
             Operation.Restore
             or Operation.LeaseGrant
             or Operation.UserAdd

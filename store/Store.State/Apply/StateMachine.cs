@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
@@ -66,47 +67,35 @@ public sealed partial class StateMachine
 
     readonly IKeyValueEngine engine;
     readonly StateOptions options;
-    readonly ViewSources published;
     readonly AppliedBatch batch = new();
-    readonly MvccStore store;
-    readonly Compactor compactor;
-    readonly LeaseTable leases;
-    readonly ClusterTable cluster;
-    readonly AuthTable auth;
-    readonly UsageTable usage;
-    readonly Quota quota;
-    readonly RevisionTimeWriter times;
     readonly ResponseMemoryLimit responses;
-    readonly CommandApplier commands;
     readonly HashHistory hashHistory = new();
+
+    // The remaining fields are replaced when a standby discards its data.
+    volatile ViewSources published;
+    MvccStore store;
+    Compactor compactor;
+    LeaseTable leases;
+    ClusterTable cluster;
+    AuthTable auth;
+    UsageTable usage;
+    ReplicationTable replication;
+    Quota quota;
+    RevisionTimeWriter times;
+    CommandApplier commands;
 
     StateMachine(IKeyValueEngine engine, StateOptions options)
     {
-        this.engine = engine;
-        this.options = options;
-        published = new(engine, options.EventTailBytes, options.ValueCacheBytes);
-        auth = new(batch);
-        usage = new(batch, auth);
-        store = new(published, batch, usage, options.MaxBatchBytes);
-        compactor = new(published, store);
-        leases = new(batch);
-        cluster = new(batch);
-        quota = new(store, leases, cluster);
-        times = new(batch, engine);
+        (this.engine, this.options) = (engine, options);
         responses = new(options.MaxResponseBytes);
-        commands = new(batch, store, leases, cluster, auth, usage, quota, times, responses);
+        Load(CreateSources());
     }
 
     /// <summary>
     /// Opens the state stored in the engine, or creates an empty state, and builds the key index from the rows.
     /// </summary>
     /// <exception cref="StateFormatException">The state was written in an unsupported format.</exception>
-    public static StateMachine Open(IKeyValueEngine engine, StateOptions options)
-    {
-        var machine = new StateMachine(engine, options);
-        machine.Restore();
-        return machine;
-    }
+    public static StateMachine Open(IKeyValueEngine engine, StateOptions options) => new(engine, options);
 
     /// <summary>
     /// The index of the last applied entry. The index and the term are stored in the same engine batch as the entry's
@@ -154,6 +143,9 @@ public sealed partial class StateMachine
 
     public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
 
+    /// <inheritdoc cref="LeaseReplicator.HoldOf"/>
+    internal StoreError HoldOf(LeaseInfo? lease) => commands.Replication.Leases.HoldOf(lease);
+
     /// <inheritdoc cref="LeaseTable.OwnedBy"/>
     public IReadOnlyCollection<LeaseId> LeasesOf(uint tenant) => leases.OwnedBy(tenant);
 
@@ -194,7 +186,7 @@ public sealed partial class StateMachine
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
         if (MayChangeManyKeys(command))
             command.SliceKeys = options.SliceKeys;
-        if (command.Compaction is not null)
+        if (command.Compaction is not null || command.Replication?.Step is not null)
             command.RetainHistory =
                 options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
         if (command.LeaseGrant is not { } grant)
@@ -214,7 +206,8 @@ public sealed partial class StateMachine
     /// </param>
     /// <param name="maxChanges">
     /// The number of key changes after which the method stops and leaves the remaining entries unapplied. Retained
-    /// memory also counts toward this limit. The method also stops after a slice.
+    /// memory also counts toward this limit. The method also stops after a slice, and when a standby discards
+    /// its data.
     /// </param>
     public IReadOnlyList<ApplyResult> Apply(
         IReadOnlyList<Entry> entries,
@@ -241,10 +234,14 @@ public sealed partial class StateMachine
             results.Add(commands.Run(entry, isAwaited));
             (Applied, AppliedTerm) = (entry.Index, entry.Term);
             hashHistory.Add(Applied, batch.Hash);
+            if (commands.Replication.MustReset)
+                break;
         }
         LastApplied = new(entries.Count > 0 ? entries[0] : null, results.Count, commands.Operations);
         if (results.Count == 0)
             return results;
+        if (commands.Replication.MustReset)
+            Reset();
         Write();
         Publish();
         return results;
@@ -321,9 +318,30 @@ public sealed partial class StateMachine
         return false;
     }
 
+    ViewSources CreateSources() => new(engine, options.EventTailBytes, options.ValueCacheBytes);
+
+    [MemberNotNull(nameof(published), nameof(store), nameof(compactor), nameof(leases), nameof(cluster), nameof(auth))]
+    [MemberNotNull(nameof(usage), nameof(replication), nameof(quota), nameof(times), nameof(commands))]
+    void Load(ViewSources sources)
+    {
+        published = sources;
+        auth = new(batch);
+        usage = new(batch, auth);
+        store = new(sources, batch, usage, options.MaxBatchBytes);
+        compactor = new(sources, store);
+        leases = new(batch);
+        cluster = new(batch);
+        replication = new(batch);
+        quota = new(store, leases, cluster);
+        times = new(batch, engine);
+        commands = new(batch, new(store, leases, cluster, auth, usage, replication), quota, times, responses);
+        Restore();
+    }
+
     void Restore()
     {
         cluster.Restore(engine);
+        replication.Restore(engine);
         auth.Restore(engine);
         leases.Restore(engine);
         commands.Slices.Restore(engine);
@@ -334,7 +352,7 @@ public sealed partial class StateMachine
         hashHistory.Add(Applied, state.Hash);
         times.Restore(new(state.Revision));
         quota.RejectedCost = state.RejectedCost;
-        store.Restore(state, compactor.DeletedUpTo, leases);
+        store.Restore(state, compactor.DeletedUpTo, replication.View.Record.Generation, leases);
         compactor.RestoreSpans();
         usage.Restore(engine, store.Reader.Root, leases);
         Publish();
@@ -371,6 +389,8 @@ public sealed partial class StateMachine
             HistoryFloors = store.Floors,
             Locks = commands.Slices.Locks is { Incomplete: not null } locks ? locks : null,
             Usage = usage.Saved,
+            Replication = replication.View,
+            LeaseDigest = leases.Digest,
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,
             BytesIndexed = store.BytesIndexed,

@@ -121,6 +121,11 @@ public sealed partial class StateView
 
     public AuthView Auth { get; }
 
+    public ReplicationView Replication { get; internal init; } = ReplicationView.Empty;
+
+    /// <inheritdoc cref="LeaseTable.Digest"/>
+    internal ulong LeaseDigest { get; init; }
+
     public EventLog Events => published.Events;
 
     /// <summary>A reader that maps between revisions and wall-clock times.</summary>
@@ -266,7 +271,7 @@ public sealed partial class StateView
     public IEnumerable<ReadOnlyMemory<byte>> SerializeIndex()
     {
         Invariant.Require(Incomplete is null);
-        return SavedIndex.Serialize(reader.Root, Revision.Value);
+        return SavedIndex.Serialize(reader.Root, Revision.Value, Replication.Record.Generation);
     }
 
     /// <summary>

@@ -8,15 +8,15 @@ sealed class ViewSources
 
     public ViewSources(IKeyValueEngine engine, long eventTailBytes, long cacheBytes)
     {
-        Engine = engine;
+        Engine = new(engine);
         Cache = new(cacheBytes);
         Tail = new(eventTailBytes, maxSlabBytes: Math.Max(cacheBytes, 4 * eventTailBytes));
-        Rows = new(engine, Cache, Missed);
+        Rows = new(Engine, Cache, Missed);
         Events = new(this);
         activeState = new(this);
     }
 
-    public IKeyValueEngine Engine { get; }
+    public RevocableEngine Engine { get; }
 
     public EventTail Tail { get; }
 

@@ -53,6 +53,32 @@ sealed class AuthTable(AppliedBatch batch)
         };
     }
 
+    /// <summary>Replaces all users, roles and tenants, and writes only the rows that differ.</summary>
+    public void Replace(AuthView next)
+    {
+        var stale = RowsOf(View).ToDictionary(row => ByteString.CopyFrom(row.Key), row => row.Value);
+        foreach (var (key, value) in RowsOf(next))
+            if (!stale.Remove(ByteString.CopyFrom(key), out var stored) || !stored.AsSpan().SequenceEqual(value))
+                batch.Put(Table.Meta, key, value);
+        foreach (var key in stale.Keys.Order(KeyOrder))
+            batch.Delete(Table.Meta, key.ToByteArray());
+        Save(next);
+    }
+
+    /// <summary>Returns the rows of the users, roles and tenants in a deterministic order.</summary>
+    public static IEnumerable<EngineRow> RowsOf(AuthView view) =>
+        [
+            .. view.UsersInOrder.Select(user => new EngineRow(MetaKeys.User(user.Name), user.Encode())),
+            .. view.RolesInOrder.Select(role => new EngineRow(MetaKeys.Role(role.Name), role.Encode())),
+            .. view.Tenants.All.Select(tenant => new EngineRow(
+                MetaKeys.Tenant(tenant.Id),
+                tenant.Record.ToByteArray()
+            )),
+            .. view.Tenants.Catalog.ToByteArray() is { Length: > 0 } catalog
+                ? [new EngineRow(MetaKeys.TenantCatalog, catalog)]
+                : Array.Empty<EngineRow>(),
+        ];
+
     public void SaveTenant(Tenant tenant)
     {
         batch.Put(Table.Meta, MetaKeys.Tenant(tenant.Id), tenant.Record.ToByteArray());

@@ -147,7 +147,11 @@ public sealed record RequiredAccess(AccessKind Kind)
             Case.LeaseRevoke when command.Username.Length > 0 => WriteLease(new(command.LeaseRevoke.ID)),
             Case.LeaseGrant when command.Username.Length > 0 => Authenticated,
             Case.Compaction when command.Username.Length > 0 => Compact,
-            Case.Alarm or Case.Downgrade or Case.Tenant or Case.Trim when command.Username.Length > 0 => Administrative,
+            Case.Alarm
+            or Case.Downgrade
+            or Case.Tenant
+            or Case.Trim
+            or Case.Replication when command.Username.Length > 0 => Administrative,
             Case.AuthEnable
             or Case.AuthDisable
             or Case.UserAdd

@@ -30,7 +30,7 @@ sealed class AppliedBatch
     /// kilobyte. The function must never change, or members in a mixed-version cluster would appear to have diverged.
     /// It detects accidental differences and is not cryptographic.
     /// </summary>
-    static ulong Fold(ulong hash, ReadOnlySpan<byte> bytes)
+    public static ulong Fold(ulong hash, ReadOnlySpan<byte> bytes)
     {
         const ulong Multiplier = 0x9E37_79B9_7F4A_7C15;
         hash = (hash ^ (ulong)bytes.Length) * Multiplier;

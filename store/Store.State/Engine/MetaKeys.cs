@@ -46,6 +46,9 @@ public static class MetaKeys
     /// <summary>The key of the quota bytes that sliced revisions have superseded.</summary>
     public static readonly byte[] SlicedHistory = [13];
 
+    /// <summary>The key of the cluster's epochs and fence.</summary>
+    public static readonly byte[] Replication = [14];
+
     /// <summary>The key prefixes of the segments of the two <see cref="RevisionMap"/> instances.</summary>
     public static readonly byte[] CompactionPoints = [26],
         HistoryFloors = [27];
@@ -60,7 +63,10 @@ public static class MetaKeys
         DiskKind = 23,
         TenantKind = 24,
         UsageKind = 25,
-        RemovedTenantKind = 30;
+        RemovedTenantKind = 30,
+        LinkKind = 31,
+        LinkPositionKind = 32,
+        FragmentKind = 33;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -72,9 +78,24 @@ public static class MetaKeys
     public static readonly byte[] Tenants = [TenantKind];
     public static readonly byte[] Usages = [UsageKind];
     public static readonly byte[] RemovedTenants = [RemovedTenantKind];
+    public static readonly byte[] Links = [LinkKind];
+    public static readonly byte[] Fragments = [FragmentKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
     public static readonly byte[] RevisionTimes = [RevisionTimeKind];
+
+    /// <summary>The kinds of rows that describe keys and leases, and are discarded together with them.</summary>
+    internal static readonly byte[][] Data =
+    [
+        CompactionProgress,
+        SlicedHistory,
+        CompactionPoints,
+        HistoryFloors,
+        Leases,
+        RevisionTimes,
+        Usages,
+        RemovedTenants,
+    ];
 
     /// <summary>Returns the key of a lease. Lease IDs sort as unsigned numbers.</summary>
     public static byte[] Lease(LeaseId id) => CreateKey(LeaseKind, (ulong)id.Value);
@@ -94,6 +115,13 @@ public static class MetaKeys
     public static byte[] Tenant(uint id) => CreateKey(TenantKind, id);
 
     public static byte[] Usage(uint id) => CreateKey(UsageKind, id);
+
+    public static byte[] Link(uint tenant) => CreateKey(LinkKind, tenant);
+
+    public static byte[] LinkPosition(uint tenant) => CreateKey(LinkPositionKind, tenant);
+
+    public static byte[] Fragment(uint tenant, int index) =>
+        [.. CreateKey(FragmentKind, tenant), .. BigEndian.GetBytes((long)index)];
 
     public static byte[] RemovedTenant(Revision removed, uint id) =>
         [.. CreateKey(RemovedTenantKind, (ulong)removed.Value), .. BigEndian.GetBytes((long)id)];

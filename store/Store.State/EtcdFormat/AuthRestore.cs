@@ -48,14 +48,8 @@ static class AuthRestore
             && view.Revision == AuthView.Initial.Revision
         )
             return;
-        foreach (var user in view.UsersInOrder)
-            batch.Put(Table.Meta, MetaKeys.User(user.Name), user.Encode());
-        foreach (var role in view.RolesInOrder)
-            batch.Put(Table.Meta, MetaKeys.Role(role.Name), role.Encode());
-        foreach (var tenant in view.Tenants.All)
-            batch.Put(Table.Meta, MetaKeys.Tenant(tenant.Id), tenant.Record.ToByteArray());
-        if (view.Tenants.Catalog.ToByteArray() is { Length: > 0 } catalog)
-            batch.Put(Table.Meta, MetaKeys.TenantCatalog, catalog);
+        foreach (var (key, value) in AuthTable.RowsOf(view))
+            batch.Put(Table.Meta, key, value);
         batch.Put(Table.Meta, MetaKeys.Auth, AuthTable.Encode(view));
     }
 

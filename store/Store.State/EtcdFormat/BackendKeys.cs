@@ -42,6 +42,9 @@ static class BackendKeys
     /// </summary>
     public static ReadOnlySpan<byte> Incarnations => "incarnations"u8;
 
+    /// <summary>The StoreCluster-specific key that stores the cluster's epochs and its skipped revisions.</summary>
+    public static ReadOnlySpan<byte> Replication => "replication"u8;
+
     const int RevisionBytes = 17;
     const byte TombstoneMark = (byte)'t';
 

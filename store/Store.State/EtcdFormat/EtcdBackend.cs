@@ -147,6 +147,10 @@ public static class EtcdBackend
             yield return new(BackendKeys.FinishedCompact.ToArray(), compacted);
         if (Incarnations.Encode(view.View.Cluster) is { Length: > 0 } incarnations)
             yield return new(BackendKeys.Incarnations.ToArray(), incarnations);
+        var record = view.View.Replication.Record;
+        var lineage = new Protocol.Replicated.ReplicationRecord { Epochs = { record.Epochs }, Gaps = { record.Gaps } };
+        if (lineage.ToByteArray() is { Length: > 0 } replication)
+            yield return new(BackendKeys.Replication.ToArray(), replication);
         foreach (var pair in view.TimedRevisions(after))
             yield return new(BackendKeys.Time(pair.Revision), pair.Encode());
         if (wasCompacted)

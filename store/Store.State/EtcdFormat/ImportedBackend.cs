@@ -72,6 +72,7 @@ public sealed class ImportedBackend
         new()
         {
             Name = tenant,
+            Revision = Revision,
             Keys = Keys,
             Leases = leases.Count,
             Bytes = live.Values.Sum(key => (long)key.Bytes),

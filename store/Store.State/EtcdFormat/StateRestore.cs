@@ -76,6 +76,7 @@ public sealed class StateRestore
     readonly TenantRestore tenants;
     readonly AppliedBatch batch = new();
     readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
+    IEnumerable<Protocol.Replicated.RevisionGap> gaps = [];
     long compacted;
     long latest = StateMetadata.New.Revision;
     long rows;
@@ -96,7 +97,11 @@ public sealed class StateRestore
     {
         var (compacted, incarnations) = BackendRows.Meta(read(BackendKeys.Meta));
         var tenants = new TenantRestore(read, options, compacted);
-        var restore = new StateRestore(engine, tenants) { compacted = compacted };
+        var restore = new StateRestore(engine, tenants)
+        {
+            compacted = compacted,
+            gaps = BackendChanges.RecordOf(read).Gaps,
+        };
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
             restore.Add(id, tombstone, value.Span, options);
         // The keys that a rollback brings back may have lost their leases.
@@ -136,14 +141,17 @@ public sealed class StateRestore
     }
 
     /// <summary>
-    /// Verifies that the backend contains the first change of every revision above the compacted revision. The space
-    /// accounting of later compactions depends on those rows.
+    /// Verifies that the backend contains the first change of every revision above the compacted revision, except
+    /// for the revisions that the cluster skipped.
     /// </summary>
     void RequireNoGap(RowId id, bool isMissing, RestoreOptions options)
     {
         var previous = Math.Max(latest, compacted);
         if (options.MarkCompacted || id.Main.Value <= compacted || id.Main.Value == latest)
             return;
+        foreach (var gap in gaps)
+            if (gap.After <= previous && previous < gap.Last)
+                previous = gap.Last;
         if (id.Main.Value > previous + 1 || id.Sub != 0 || isMissing)
             throw new BackendFormatException(
                 $"the rows between revision {previous} and {id.Main} are missing; restore with --mark-compacted and a"

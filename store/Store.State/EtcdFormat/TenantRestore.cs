@@ -130,6 +130,9 @@ sealed class TenantRestore
         var operation =
             earlier is not null ? Interrupt(tenant, earlier.StartRevision)
             : latest is null ? null
+            // Another cluster serves a moved tenant. If it became active here, its clients could write to both.
+            : tenant.State == TenantState.Moved && latest.StartRevision <= bucket.Revision
+                ? Operation(TenantState.Moved, latest.StartRevision)
             : Spans(latest.StartRevision, latest.EndRevision) ? Resume(tenant, latest)
             : latest.State != TenantState.Deleting && HasEnded(latest.EndRevision)
                 ? new(latest) { Id = FormerOperationId }
@@ -148,9 +151,15 @@ sealed class TenantRestore
     bool Spans(long start, long end) => start < bucket.Revision && !HasEnded(end);
 
     TenantOperation Resume(Tenant tenant, TenantOperation running) =>
-        running.State == TenantState.Deleting
-            ? Operation(TenantState.Deleting, running.StartRevision)
-            : Interrupt(tenant, running.StartRevision);
+        running.State switch
+        {
+            TenantState.Deleting or TenantState.Moved => Operation(running.State, running.StartRevision),
+            TenantState.Receiving => new(Operation(TenantState.Importing, running.StartRevision))
+            {
+                Failure = Interrupted,
+            },
+            _ => Interrupt(tenant, running.StartRevision),
+        };
 
     TenantOperation Interrupt(Tenant tenant, long start)
     {

@@ -32,6 +32,9 @@ sealed class LeaseTable(AppliedBatch batch)
     /// </summary>
     public long LiveBytes => (long)Count * Cost;
 
+    /// <summary>A hash of all IDs and granted TTLs, which tells a standby whether its list is still current.</summary>
+    public ulong Digest { get; private set; } = 1;
+
     public LargeLeases LargeLeases { get; private set; } = LargeLeases.None;
 
     /// <summary>The lease whose keys are being deleted in slices. It has already been removed from the table.</summary>
@@ -62,6 +65,7 @@ sealed class LeaseTable(AppliedBatch batch)
     {
         if (!leases.Add(new(lease.Id, lease)))
             return false;
+        Digest += HashOf(lease);
         if (lease.Tenant != 0)
             (CollectionsMarshal.GetValueRefOrAddDefault(byTenant, lease.Tenant, out _) ??= []).Add(lease.Id);
         return true;
@@ -101,6 +105,7 @@ sealed class LeaseTable(AppliedBatch batch)
         if (Find(id) is { } lease)
         {
             leases.Remove(new(id));
+            Digest -= HashOf(lease);
             if (byTenant.TryGetValue(lease.Tenant, out var owned) && owned.Remove(id) && owned.Count == 0)
                 byTenant.Remove(lease.Tenant);
             LargeLeases = LargeLeases.Without(lease);
@@ -143,6 +148,9 @@ sealed class LeaseTable(AppliedBatch batch)
         BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(17), lease.Tenant);
         batch.Put(Table.Meta, MetaKeys.Lease(lease.Id), row);
     }
+
+    static ulong HashOf(LeaseInfo lease) =>
+        AppliedBatch.Fold(0, MemoryMarshal.AsBytes<long>([lease.Id.Value, lease.GrantedSeconds, lease.Tenant]));
 
     /// <summary>An entry in the lease set.</summary>
     /// <param name="Lease">The lease, or <c>null</c> if the slot is used only as a search key.</param>

@@ -32,8 +32,8 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// <summary>The slice that is being written. See <see cref="BeginSlice"/>.</summary>
     Slice? slice;
 
-    /// <summary>Whether the current batch contains a revision that is completed by slices.</summary>
-    bool hasReserved;
+    /// <summary>Whether the current batch skips revisions, or has a revision that is completed by slices.</summary>
+    bool hasGap;
 
     /// <summary>The latest revision, excluding the changes of the current command.</summary>
     public long Revision { get; private set; } = StateMetadata.New.Revision;
@@ -112,31 +112,46 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
             Value = value,
             Lease = lease,
         };
-        var row = Cache.Reserve(id, Row.Size(fields));
-        Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, SupersededTotal);
-        Account(key, previous, ChangeOf(id, fields, tombstone: false));
-        TotalPutBytes += key.Length + value.Length;
-        Record(id, row.Bytes, previous);
-        IndexChange(old, key, id, fields, tombstone: false);
-        Cache.Add(row);
+        Put(id, fields, old, previous);
     }
 
     /// <summary>Deletes a live key.</summary>
-    public void Delete(in KeyEntry old)
+    public void Delete(in KeyEntry old) => Delete(old.Key, old);
+
+    /// <summary>
+    /// Writes a change of another cluster, with the create revision and version that it has there. A deleted key does
+    /// not have to exist, because a copy keeps the deletions at its compacted revision.
+    /// </summary>
+    /// <param name="previous">The live entry that the change replaces.</param>
+    public void Replicate(KeyValueFields fields, bool isDelete, out KeyEntry? previous)
     {
-        var id = NextId();
-        var key = old.Key;
-        var fields = new KeyValueFields { Key = key, Mod = id.Main.Value };
-        var row = Row.Encode(fields, tombstone: true, old.Id, SupersededTotal);
-        Account(key, old, ChangeOf(id, fields, tombstone: true));
-        Record(id, row, old);
-        IndexChange(index.Find(key), key, id, fields, tombstone: true);
+        var (id, old) = (NextId(), index.Find(fields.Key));
+        previous = old is { Tombstone: false } ? old : null;
+        if (isDelete)
+            Delete(fields.Key, previous);
+        else
+            Put(id, fields with { Mod = id.Main.Value }, old, previous);
+    }
+
+    /// <summary>Raises the revision without a change. The current command must not have made any change.</summary>
+    public void SkipTo(long revision)
+    {
+        Raft.Invariant.Require(Changes == 0);
+        if (revision > Revision)
+            (Revision, hasGap) = (revision, true);
+    }
+
+    /// <summary>Gives the next change a later sub revision, because compaction has removed the earlier ones.</summary>
+    public void SkipToSub(int sub)
+    {
+        if (sub > Changes)
+            Reserve(sub - Changes);
     }
 
     /// <summary>Reserves sub revisions of the current command for slices, and returns the first.</summary>
     public int Reserve(int count)
     {
-        (hasReserved, Changes) = (true, Changes + count);
+        (hasGap, Changes) = (true, Changes + count);
         return Changes - count;
     }
 
@@ -174,11 +189,11 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     {
         rows.Clear();
         // The tail holds consecutive, complete revisions. Watchers read a sliced revision from the engine.
-        if (hasReserved)
+        if (hasGap)
             published.Tail.Clear();
         else
             published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
-        hasReserved = false;
+        hasGap = false;
         if (changes.Count > MaxRetainedChanges)
             changes = [];
         changes.Clear();
@@ -260,14 +275,14 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// revision order.
     /// </summary>
     /// <param name="deletedUpTo">See <see cref="Compactor.DeletedUpTo"/>.</param>
-    public void Restore(in StateMetadata state, long deletedUpTo, LeaseTable leases)
+    public void Restore(in StateMetadata state, long deletedUpTo, ulong generation, LeaseTable leases)
     {
         (Revision, Space) = (state.Revision, state.Space);
         slicedHistory.Restore(published.Engine);
         Points = RevisionMap.Load(published.Engine, MetaKeys.CompactionPoints, state.Compacted);
         Floors = RevisionMap.Load(published.Engine, MetaKeys.HistoryFloors, state.Compacted);
         var from = Array.Empty<byte>();
-        if (SavedIndex.Read(published.Engine.ReadSaved(), (deletedUpTo, Revision)) is { } saved)
+        if (SavedIndex.Read(published.Engine.ReadSaved(), (deletedUpTo, Revision), generation) is { } saved)
         {
             SavedIndexRevision = saved.Revision;
             index.Load(saved.Leaves);
@@ -315,8 +330,8 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         );
 
     /// <summary>
-    /// Reads the superseded total from the first row after a revision. Tenants' rows may already have been deleted, but
-    /// they do not change the total, so the first remaining row gives the same result on every member.
+    /// Reads the superseded total from the first row after a revision, which may follow a gap. Tenants' rows may already
+    /// have been deleted, but they do not change the total, so every member gets the same result.
     /// </summary>
     long SupersededUpTo(long revision)
     {
@@ -327,17 +342,35 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
             return Space.SupersededBytes;
         var next = new RowId(new(revision + 1), 0);
         var written = changes.Count > 0 ? changes[0].Id.Main.Value : Revision + 1;
-        if (Floors.Highest <= revision || next.Main.Value >= written)
-            return Row.SupersededBytes(rows.Load(next)!.Value.Span);
-        foreach (
-            var (_, row) in published.Engine.Scan(
-                Table.Revisions,
-                Row.EngineKey(next),
-                Row.EngineKey(new(new(written), 0))
-            )
-        )
-            return Row.SupersededBytes(row);
-        return changes.Count > 0 ? Row.SupersededBytes(changes[0].Row.Span) : Space.SupersededBytes;
+        var end = Row.EngineKey(new(new(written), 0));
+        if (next.Main.Value < written)
+            foreach (var (_, row) in published.Engine.Scan(Table.Revisions, Row.EngineKey(next), end))
+                return Row.SupersededBytes(row);
+        foreach (var change in changes)
+            if (change.Id.Main.Value > revision)
+                return Row.SupersededBytes(change.Row.Span);
+        return Space.SupersededBytes;
+    }
+
+    void Put(RowId id, in KeyValueFields fields, in KeyEntry? old, in KeyEntry? previous)
+    {
+        var row = Cache.Reserve(id, Row.Size(fields));
+        Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, SupersededTotal);
+        Account(fields.Key, previous, ChangeOf(id, fields, tombstone: false));
+        TotalPutBytes += fields.Key.Length + fields.Value.Length;
+        Record(id, row.Bytes, previous);
+        IndexChange(old, fields.Key, id, fields, tombstone: false);
+        Cache.Add(row);
+    }
+
+    void Delete(ReadOnlySpan<byte> key, in KeyEntry? previous)
+    {
+        var id = NextId();
+        var fields = new KeyValueFields { Key = key, Mod = id.Main.Value };
+        var row = Row.Encode(fields, tombstone: true, previous?.Id ?? RowId.None, SupersededTotal);
+        Account(key, previous, ChangeOf(id, fields, tombstone: true));
+        Record(id, row, previous);
+        IndexChange(index.Find(key), key, id, fields, tombstone: true);
     }
 
     RowId NextId() => slice?.Next ?? new(new(Revision + 1), Changes);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Store.Protocol.Replication;
 
 namespace Store.State;
 
@@ -63,6 +64,18 @@ public sealed class RevisionMap
 
     /// <summary>Returns the lower revision for each key. Returns this instance if nothing changes.</summary>
     public RevisionMap Min(RevisionMap other) => Combine(other, Math.Min);
+
+    internal IEnumerable<RevisionSegment> ToMessage() =>
+        segments.Select(segment => new RevisionSegment { Key = segment.From, Revision = segment.Revision });
+
+    /// <summary>Creates a map from segments in any order. Keys before the first map to <see cref="Never"/>.</summary>
+    internal static RevisionMap FromMessage(IEnumerable<RevisionSegment> message)
+    {
+        List<Segment> segments = [new(ByteString.Empty, Never)];
+        foreach (var segment in message.OrderBy(each => each.Key, KeySpan.KeyOrder))
+            Append(segments, new(segment.Key, Math.Max(Never, segment.Revision)));
+        return new([.. segments]);
+    }
 
     /// <summary>Loads a map with one row per segment. No key maps to less than <paramref name="lowest"/>.</summary>
     internal static RevisionMap Load(IKeyValueEngine engine, byte[] kind, long lowest)

@@ -21,10 +21,13 @@ static class SavedIndex
     const int LengthsBytes = 8;
 
     /// <summary>Serializes an index. The same buffer is reused for each chunk.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision)
+    /// <param name="generation">
+    /// Distinguishes the index from one of data that a standby has since discarded. It is stored with the format.
+    /// </param>
+    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision, ulong generation = 0)
     {
         var header = new byte[24];
-        BinaryPrimitives.WriteInt64LittleEndian(header, Format);
+        BinaryPrimitives.WriteInt64LittleEndian(header, Tag(generation));
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), revision);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), Leaves(root).LongCount());
         yield return header;
@@ -62,10 +65,18 @@ static class SavedIndex
     /// usable.
     /// </summary>
     /// <param name="usable">The range of revisions for which a saved index is usable.</param>
-    public static (List<IndexNode> Leaves, long Revision)? Read(IEnumerable<byte[]> chunks, (long From, long To) usable)
+    public static (List<IndexNode> Leaves, long Revision)? Read(
+        IEnumerable<byte[]> chunks,
+        (long From, long To) usable,
+        ulong generation = 0
+    )
     {
         using var enumerator = chunks.GetEnumerator();
-        if (!enumerator.MoveNext() || enumerator.Current is not { Length: 24 } header || Number(header, 0) != Format)
+        if (
+            !enumerator.MoveNext()
+            || enumerator.Current is not { Length: 24 } header
+            || Number(header, 0) != Tag(generation)
+        )
             return null;
         var (revision, count) = (Number(header, 8), Number(header, 16));
         if (revision < usable.From || revision > usable.To)
@@ -91,6 +102,8 @@ static class SavedIndex
             at += keysBytes + olderBytes;
         }
     }
+
+    static long Tag(ulong generation) => Format | (long)(generation << 8);
 
     static long Number(byte[] header, int at) => BinaryPrimitives.ReadInt64LittleEndian(header.AsSpan(at));
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
@@ -63,7 +64,10 @@ public sealed partial class Replica
     {
         if (!CanServeLeases)
             return new(StoreError.NotLeader, 0);
-        if (state.FindLease(id) is not { } lease)
+        var lease = state.FindLease(id);
+        if (state.HoldOf(lease) is not StoreError.None and var held)
+            return new(held, 0);
+        if (lease is null)
             return new(StoreError.LeaseNotFound, 0);
         LoadLease(lease);
         if (leases.IsExpired(id, now))
@@ -88,7 +92,10 @@ public sealed partial class Replica
     {
         if (!CanServeLeases)
             return new(StoreError.NotLeader, 0, 0);
-        if (state.FindLease(id) is not { } lease)
+        var lease = state.FindLease(id);
+        if (state.HoldOf(lease) is not StoreError.None and var held)
+            return new(held, 0, 0);
+        if (lease is null)
             return new(StoreError.LeaseNotFound, 0, 0);
         LoadLease(lease);
         return new(StoreError.None, lease.GrantedSeconds, leases.RemainingSeconds(id, now));
@@ -147,7 +154,7 @@ public sealed partial class Replica
         {
             if (results[i] is { Error: StoreError.None, Response: LeaseGrantResponse granted })
                 leases.Track(new(granted.ID), granted.TTL, granted.TTL, now, 0);
-            foreach (var lease in results[i].Imported ?? [])
+            foreach (var lease in results[i].Started ?? [])
                 leases.Track(lease.Id, lease.GrantedSeconds, lease.GrantedSeconds, now, 0);
             wasRevocationLocked |= results[i] is { Error: StoreError.KeysLocked, RequestId: 0 };
             if (results[i].Revoked is not { IsNone: false } revoked)
@@ -181,12 +188,15 @@ public sealed partial class Replica
     void CheckpointLeases()
     {
         var due = leases.TakeCheckpoints(now, CheckpointsPerCommand);
-        foreach (var revoked in due.Where(lease => state.FindLease(lease.Id) is null))
+        foreach (var revoked in due.Where(lease => !CanExpire(state.FindLease(lease.Id))))
             leases.Remove(revoked.Id);
         due.RemoveAll(lease => !leases.Contains(lease.Id));
         if (due.Count > 0)
             ProposeAsLeader(Checkpoint(due));
     }
+
+    /// <summary>A held lease leaves the lease clock, and is tracked again when its hold ends.</summary>
+    bool CanExpire([NotNullWhen(true)] LeaseInfo? lease) => lease is not null && state.HoldOf(lease) == StoreError.None;
 
     static Command Checkpoint(IReadOnlyList<(LeaseId Id, long RemainingSeconds)> remaining)
     {
@@ -235,6 +245,9 @@ public sealed partial class Replica
     void ProposeRevisionTime()
     {
         if (Clock.WallMs == 0 || now < nextTimeTick || state.LatestTimedRevision?.Revision == state.View.Revision)
+            return;
+        // The revisions of a copy are older than the time at which they arrive.
+        if (state.View.Replication.IsCopying && state.View.Revision > Revision.Initial)
             return;
         nextTimeTick = now + options.Ticks(1_000);
         ProposeAsLeader((Clock with { Estimate = clocks.Estimate }).ToCommand());

@@ -58,7 +58,7 @@ public sealed partial class Replica
         List<ProposedEntry> batch = [];
         for (var cost = 0; cost < RevokeBatchCost && leases.TakeExpired(now, 1) is [var id]; cost++)
         {
-            if (state.FindLease(id) is not { } lease)
+            if (state.FindLease(id) is var lease && !CanExpire(lease))
             {
                 leases.Remove(id);
                 revoking.Remove(id);

@@ -27,6 +27,15 @@ sealed class CommandWrites
             case Operation.Tenant when command.Tenant.Batch is { } batch:
                 Add(batch, tenants.KeysOf(batch.Tenant));
                 break;
+            // Each step depends on the previous one, and a batch may write any key.
+            case Operation.Replication
+                when command.Replication.Step
+                    is { Batch.Changes.IsEmpty: false }
+                        or { Fragment: not null }
+                        or { Purge: > 0 }:
+                Ranges.Add((KeySpan.All.RangeEnd, KeySpan.All.RangeEnd));
+                IsConditional = true;
+                break;
             case Operation.Restore:
                 Ranges.Add((command.Restore.Key, command.Restore.RangeEnd));
                 IsConditional = true;

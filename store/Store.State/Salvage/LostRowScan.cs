@@ -162,7 +162,13 @@ sealed class LostRowScan
     /// </summary>
     long CompareWithIndex(Dictionary<ByteString, LatestRow> keys)
     {
-        if (SavedIndex.Read(Checkpoint.Tables.Saved(), (deletedUpTo, stateMetadata.Revision)) is not { } saved)
+        var generation = ReplicationTable.GenerationOf(
+            Checkpoint.Meta().FirstOrDefault(row => row.Key.SequenceEqual(MetaKeys.Replication)).Value
+        );
+        if (
+            SavedIndex.Read(Checkpoint.Tables.Saved(), (deletedUpTo, stateMetadata.Revision), generation)
+            is not { } saved
+        )
             return 0;
         var index = new KeyIndex();
         index.Load(saved.Leaves);

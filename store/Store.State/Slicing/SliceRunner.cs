@@ -49,7 +49,10 @@ sealed class SliceRunner(
     }
 
     public bool Blocks(Command command) =>
-        Locks is { } locks && (locks.Blocks(store.Reader.Root, leases, command) || DeletesMany(command));
+        Locks is { } locks
+        && (
+            command.Replication is not null || locks.Blocks(store.Reader.Root, leases, command) || DeletesMany(command)
+        );
 
     /// <summary>
     /// Returns whether a deletion, transaction or revocation may delete more keys than fit into a slice.

@@ -37,7 +37,7 @@ public sealed class Tenant(TenantRecord record)
 
     public TenantState State => record.Operation is { EndRevision: 0 } running ? running.State : TenantState.Active;
 
-    /// <summary>Whether a restore, import or deletion is running, during which the tenant is not served.</summary>
+    /// <summary>Whether an operation such as a restore or a move is running, during which it is not served.</summary>
     public bool IsFenced => State != TenantState.Active;
 
     /// <summary>The auth revision at which the tenant was created, or its fence was last set or lifted.</summary>

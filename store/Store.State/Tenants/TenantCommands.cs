@@ -11,16 +11,19 @@ sealed class TenantCommands
 {
     readonly MvccStore store;
     readonly AuthTable auth;
-    readonly TenantRunner tenants;
-    readonly TenantOperationRunner operations;
+    readonly ReplicationTable replication;
 
-    public TenantCommands(MvccStore store, KeyValueWriter writer, AuthTable auth, LeaseTable leases, UsageTable usage)
+    public TenantCommands(StateTables tables, KeyValueWriter writer)
     {
-        (this.store, this.auth) = (store, auth);
-        tenants = new(store, auth, leases, usage);
-        operations = new(store, writer, auth, leases, usage, tenants);
-        Roles = new(auth, tenants);
+        (store, var leases, _, auth, var usage, replication) = tables;
+        Definitions = new(store, auth, leases, usage);
+        Operations = new(store, writer, auth, leases, usage, Definitions, new(store, auth, replication));
+        Roles = new(auth, Definitions);
     }
+
+    public TenantRunner Definitions { get; }
+
+    public TenantOperationRunner Operations { get; }
 
     public TenantRoles Roles { get; }
 
@@ -30,13 +33,17 @@ sealed class TenantCommands
         var error = command.KindCase switch
         {
             _ when !auth.View.Enabled => StoreError.TenantsRequireAuth,
-            Kind.Create => tenants.Create(command.Create, command.Seed),
-            Kind.Update => tenants.Update(command.Update),
+            Kind.Create => Definitions.Create(command.Create, command.Seed),
+            Kind.Update => Definitions.Update(command.Update),
             Kind.Configure => Roles.Configure(command.Configure, command.Seed),
-            Kind.Begin => operations.Begin(command.Begin, index),
-            Kind.Batch => operations.Write(command.Batch),
-            Kind.End => operations.End(command.End),
-            Kind.RollBack => operations.RollBack(command.RollBack, index),
+            // A move must be canceled instead of replaced, or its source could stay fenced.
+            Kind.Begin
+                when auth.View.Tenants.Find(command.Begin.Name) is { } tenant
+                    && replication.View.Links.ContainsKey(tenant.Id) => StoreError.TenantBusy,
+            Kind.Begin => Operations.Begin(command.Begin, index),
+            Kind.Batch => Operations.Write(command.Batch),
+            Kind.End => Operations.End(command.End),
+            Kind.RollBack => Operations.RollBack(command.RollBack, index),
             _ => StoreError.UnknownMethod,
         };
         response = new TenantResponse { Header = Responses.Header(store.Reader.Current) };

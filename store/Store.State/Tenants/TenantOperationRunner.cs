@@ -16,7 +16,8 @@ sealed class TenantOperationRunner(
     AuthTable auth,
     LeaseTable leases,
     UsageTable usage,
-    TenantRunner tenants
+    TenantRunner tenants,
+    RevisionSkipper skipper
 )
 {
     /// <summary>The maximum number of keys or leases that one batch purges.</summary>
@@ -35,6 +36,13 @@ sealed class TenantOperationRunner(
             return begin.State == TenantState.Deleting ? StoreError.None : StoreError.TenantBusy;
         if (Check(begin, tenant) is not StoreError.None and var error)
             return error;
+        Fence(tenant, begin, index);
+        return StoreError.None;
+    }
+
+    /// <summary>Starts an operation without any check, and returns the fenced tenant.</summary>
+    public Tenant Fence(Tenant tenant, BeginTenantOperation begin, LogIndex index)
+    {
         var operation = new TenantOperation
         {
             State = begin.State,
@@ -45,9 +53,10 @@ sealed class TenantOperationRunner(
             // If the tenant is already fenced, its last consistent state is the one before the first operation.
             StartRevision = tenant.IsFenced ? tenant.Record.Operation!.StartRevision : store.Revision,
         };
-        auth.SaveTenant(tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1)));
+        var fenced = tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1));
+        auth.SaveTenant(fenced);
         usage.SetOperationChanges(tenant.Id, 0);
-        return StoreError.None;
+        return fenced;
     }
 
     /// <summary>Applies a batch in one revision. A put whose lease no longer exists deletes the key.</summary>
@@ -60,6 +69,7 @@ sealed class TenantOperationRunner(
             return StoreError.PermissionDenied;
         if (keys.Distinct().Count() < keys.Count)
             return StoreError.DuplicateKey;
+        skipper.RaiseAbove(batch.AboveRevision, tenant);
         if (batch.Purge > 0)
             Purge(tenant, (int)Math.Min(batch.Purge, MaxPurged));
         else
@@ -143,6 +153,8 @@ sealed class TenantOperationRunner(
     StoreError Check(BeginTenantOperation begin, Tenant tenant) =>
         begin.State switch
         {
+            // Another cluster may be serving the tenant, so it must not become active here again by accident.
+            not TenantState.Deleting when tenant.State == TenantState.Moved => StoreError.TenantBusy,
             TenantState.Deleting or TenantState.Importing => begin.WithData || usage[tenant.Id].Keys == 0
                 ? StoreError.None
                 : StoreError.TenantNotEmpty,

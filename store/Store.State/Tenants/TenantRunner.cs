@@ -74,9 +74,9 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
 
     /// <summary>Checks that the first tenant does not hide keys that a client stored in the reserved range.</summary>
     public StoreError CheckReservedKeys() =>
-        !Tenants.IsInUse && IndexReader.Count(store.Reader.Root, Keyspace.Reserved.Range, store.Revision) > 0
-            ? StoreError.TenantKeysReserved
-            : StoreError.None;
+        !Tenants.IsInUse && HasKeys(Keyspace.Reserved) ? StoreError.TenantKeysReserved : StoreError.None;
+
+    public bool HasKeys(KeySpan keys) => IndexReader.Count(store.Reader.Root, keys.Range, store.Revision) > 0;
 
     /// <summary>
     /// Assigns an ID to a new tenant and adds it, together with any keys that its prefix already has.

@@ -115,6 +115,8 @@ public sealed partial class EventLog : IEventHistory
     public Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         new(published.InUse.Latest.CompactionPoints.HighestIn(key, rangeEnd));
 
+    public Revision AfterGap(Revision from) => published.Latest.Replication.AfterGap(from);
+
     public Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) =>
         published.InUse.Latest.FirstChangeIn(key, rangeEnd, from);
 

@@ -26,6 +26,9 @@ public interface IEventHistory
     /// </summary>
     Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) => from;
 
+    /// <summary>Returns the first revision, at least <paramref name="from"/>, that the cluster has not skipped.</summary>
+    Revision AfterGap(Revision from) => from;
+
     /// <summary>
     /// Returns the revisions in [from, to] that contain changes, in order. Returns <c>null</c> if
     /// <paramref name="from"/> is below <see cref="Compacted"/> and is no longer in memory. Only existing watchers can

@@ -163,7 +163,10 @@ public sealed partial class WatchStream
     /// </summary>
     Revision? ReadBatch(IEventHistory history, Revision from, bool forCatchingUp, List<WatchReply> replies)
     {
-        var last = Min(LastDeliverable(from, forCatchingUp), new(from.Value + limits.MaxBatchRevisions - 1));
+        var last = Min(
+            LastDeliverable(from, forCatchingUp),
+            new(history.AfterGap(from).Value + limits.MaxBatchRevisions - 1)
+        );
         if (history.Read(from, last) is not { } changes)
             return null;
         // The read has pinned the rows on disk, so this check detects any tenant whose rows were deleted before that.

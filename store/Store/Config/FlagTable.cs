@@ -19,6 +19,7 @@ static class FlagTable
         .. TlsFlags.All,
         .. AuthTokenFlags.All,
         .. DiscoveryFlags.All,
+        .. StandbyFlags.All,
         .. LogFlags.All,
         .. AuditFlags.All,
         .. TraceFlags.All,

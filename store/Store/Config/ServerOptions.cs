@@ -4,6 +4,7 @@ using Store.Api.Tokens;
 using Store.Discovery;
 using Store.Net.Certificates;
 using Store.Node.Configuration;
+using Store.Replication.Sources;
 using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Http;
@@ -31,6 +32,9 @@ public sealed record ServerOptions : NodeOptions
 
     /// <summary>The authentication requirement, or <c>null</c> if --require-auth is not set.</summary>
     public AuthRequirement? AuthRequirement { get; init; }
+
+    /// <summary>The source from <c>--standby-of</c>, or <c>null</c> if the flag is not set.</summary>
+    public StandbyOptions? Standby { get; init; }
 
     /// <summary>
     /// Whether authentication may be enabled without peer certificates. See <see cref="PeerSecurityCheck"/>.

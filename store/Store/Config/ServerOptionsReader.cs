@@ -29,6 +29,7 @@ static class ServerOptionsReader
         return options with
         {
             Discovery = DiscoveryFlags.Read(flags),
+            Standby = StandbyFlags.Read(flags),
             AutoCompactionMode = mode,
             AutoCompactionPeriod = period,
             AutoCompactionRevisions = revisions,

@@ -25,6 +25,8 @@ using Store.History.WebConsole;
 using Store.Net.Listeners;
 using Store.Node;
 using Store.Node.Replication;
+using Store.Replication.Service;
+using Store.Replication.Sources;
 using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -75,6 +77,7 @@ static class ClientApi
         var table = new MethodTable([
             .. Methods(options, member, flow, access, tokens, agents, pacer, logger),
             .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
+            .. StartReplication(options, member, flow, pacer, logger, host.Lifetime.ApplicationStopping),
         ]);
         StartTenantJobs(
             node,
@@ -89,7 +92,10 @@ static class ClientApi
             options.MaxMessageBytes,
             options.Warnings,
             host.Lifetime.ApplicationStopping
-        );
+        )
+        {
+            HasStandbyFlag = options.Standby is not null,
+        };
         var tenants = new TenantActivity(node, flow, Time);
         TenantMetrics.Observe(node, tenants);
         var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, tenants, logger);
@@ -101,7 +107,7 @@ static class ClientApi
             flow
         );
         var gateway = options.Http.Gateway ? WithWebSockets(new(table, grpc, limits), host.Services) : null;
-        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node);
+        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node, settings.HasStandbyFlag);
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
         return new(table, grpc, routes, new(options.Http, guard, access), audit);
     }
@@ -183,6 +189,28 @@ static class ClientApi
         ];
     }
 
+    /// <summary>Starts following this cluster's sources, and returns the methods of the replication API.</summary>
+    static RpcMethod[] StartReplication(
+        ServerOptions options,
+        StoreNode member,
+        FlowController flow,
+        BatchPacer pacer,
+        ILogger logger,
+        CancellationToken stopping
+    )
+    {
+        var (identity, node) = (member.Identity, member.Loop);
+        var target = new NodeTarget(node, pacer, OptionsOf(options), Time);
+        var sources = new SourceFactory(Path.Combine(options.DataDirectory, "replication"), options.Standby);
+        LinkMetrics.Observe(node, Time);
+        _ = new LinkRunner(node, target, sources, logger).RunAsync(stopping);
+        return
+        [
+            .. ReplicationMethods.Methods(new LinkService(identity, node, target, sources, flow)),
+            .. ReplicationMethods.Methods(new SourceService(identity, node, flow, Time)),
+        ];
+    }
+
     static void StartTenantJobs(
         INode node,
         TenantRestoreJob restore,
@@ -204,11 +232,13 @@ static class ClientApi
         RequestDelegate? gateway,
         HealthChecks health,
         RunningRequests running,
-        INode node
+        INode node,
+        bool hasStandbyFlag = false
     ) =>
         [
             .. gateway is null ? [] : WebRoutes(gateway),
             .. ProbeRoutes(health, node),
+            new("/primary", Endpoints.Probes, http => PrimaryEndpoint.ServeAsync(http, node, hasStandbyFlag)),
             .. new DebugPages(running, node).Routes,
         ];
 

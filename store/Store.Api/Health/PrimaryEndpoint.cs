@@ -1,0 +1,31 @@
+using Microsoft.AspNetCore.Http;
+using Store.Node.Replication;
+using Store.Rpc.Http;
+using Store.State;
+
+namespace Store.Api.Health;
+
+/// <summary>
+/// Serves <c>GET /primary</c>, with which a load balancer in front of two sites finds the members that accept writes.
+/// </summary>
+public static class PrimaryEndpoint
+{
+    public static async Task ServeAsync(HttpContext http, INode node, bool hasStandbyFlag)
+    {
+        if (!await PlainResponse.AcceptGetAsync(http))
+            return;
+        var role = node.View.Replication.WriteErrorFor(hasStandbyFlag) switch
+        {
+            StoreError.None => "primary",
+            StoreError.ClusterFenced => "fenced",
+            _ => "standby",
+        };
+        var isServing = role == "primary" && node.ExpectsLeader && !node.IsLearner && !node.IsRebuilding;
+        await PlainResponse.WriteAsync(
+            http,
+            isServing ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,
+            PlainResponse.Json,
+            $$"""{"role":"{{role}}","serving":{{(isServing ? "true" : "false")}}}"""
+        );
+    }
+}

@@ -1,0 +1,205 @@
+using Store.Protocol.Replication;
+using Store.State;
+
+namespace Store.Replication.Following;
+
+/// <summary>Transfers the data of one session: a copy, or the changes that follow it up to a switchover.</summary>
+sealed class ChangeStream(
+    IChangeSource source,
+    IChangeTarget target,
+    LinkWriter writer,
+    SourceInfo info,
+    CancellationToken canceled
+)
+{
+    /// <summary>The interval at which leases, compaction points and the progress of an idle link are replicated.</summary>
+    const long MetadataIntervalMs = 1_000;
+
+    /// <summary>Listing the leases takes time on both sides, so many leases lengthen the interval.</summary>
+    const int LeasesPerMs = 5;
+
+    /// <summary>
+    /// The source is fenced once a pull is this small, because the pause lasts as long as the last pull takes to apply.
+    /// On a slow link, the size never gets that low, and a number of pulls that keep up is enough.
+    /// </summary>
+    const int SmallPullBytes = 128 << 10,
+        SteadyPulls = 10;
+
+    static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(200);
+
+    readonly SourceIdentity identity = Lineage.IdentityOf(info);
+    readonly PullRequest request = new() { Identity = Lineage.IdentityOf(info) };
+    long metadataDueMs;
+    long syncedMs;
+
+    public async Task CopyAsync()
+    {
+        var progress = new LinkProgress
+        {
+            SourceRevision = info.Revision,
+            SourceRole = info.Role,
+            TotalBytes = info.Bytes,
+            SyncedTimeMs = target.NowMs,
+        };
+        // The old data is discarded only after the source has started to send the new.
+        await using var batches = source.CopyAsync(identity, canceled).GetAsyncEnumerator(canceled);
+        var hasBatch = await batches.MoveNextAsync();
+        for (var isFirst = true; hasBatch; (isFirst, hasBatch) = (false, await batches.MoveNextAsync()))
+        {
+            if (isFirst)
+            {
+                await writer.StepAsync(new() { BeginCopy = info, Progress = progress });
+                await writer.PurgeAsync();
+            }
+            progress = new(progress) { CopiedBytes = progress.CopiedBytes + batches.Current.Changes.Length };
+            await writer.WriteAsync(batches.Current, progress);
+            if (batches.Current.Revision != 0)
+                return;
+        }
+        throw new ReplicationException(ProblemReason.SourceUnreachable, "the copy ended before it was complete");
+    }
+
+    /// <summary>
+    /// Follows the source until a switchover has ended or a cancellation is requested. Returns <c>false</c> if the
+    /// source must be copied again.
+    /// </summary>
+    public async Task<bool> FollowAsync()
+    {
+        (request.AfterRevision, syncedMs) = (writer.Current.Progress.Revision, writer.Current.Progress.SyncedTimeMs);
+        while (writer.Current.Link.Intent == LinkIntent.Follow)
+        {
+            if (await PullAsync(isExact: false) is not { } pulled)
+                return false;
+            if (IsCurrent(pulled))
+                await target.DelayAsync(PauseAfter(pulled), canceled);
+        }
+        return writer.Current.Link is not { Intent: LinkIntent.SwitchOver } link || await SwitchOverAsync(link);
+    }
+
+    async Task<bool> SwitchOverAsync(Link link)
+    {
+        var verified = (Source: 0L, Target: 0L);
+        if (!link.IsFencing)
+        {
+            if (!await CatchUpAsync())
+                return false;
+            if (
+                (LinkPlanner.CheckPromotion(target.View, target.QuotaBytes) ?? await CompareAsync(verified)) is
+                { } unfit
+            )
+                return await FailAsync(link, unfit);
+            verified = (request.AfterRevision, target.View.Revision.Value);
+            if (!await CatchUpAsync(untilSteady: true))
+                return false;
+            await writer.StepAsync(new() { BeginFencing = link.Attempt });
+        }
+        var attempt = new Attempt { Link = link.Id, Number = link.Attempt };
+        if (!await source.FenceAsync(new() { Identity = identity, Attempt = attempt }, canceled))
+            return await FailAsync(link, FenceRejected());
+        if (!await CatchUpAsync())
+            return false;
+        if (await CompareAsync(verified) is { } mismatch)
+            return await FailAsync(link, mismatch);
+        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.NowMs };
+        await writer.StepAsync(
+            new()
+            {
+                Promote = new() { Attempt = link.Attempt, Epoch = epoch },
+            }
+        );
+        return true;
+    }
+
+    async Task<bool> FailAsync(Link link, Problem problem)
+    {
+        await writer.StepAsync(
+            new()
+            {
+                Fail = new() { Attempt = link.Attempt, Problem = problem },
+            }
+        );
+        return true;
+    }
+
+    /// <summary>Pulls until the target has the source's current state. Returns <c>false</c> if it needs a copy.</summary>
+    async Task<bool> CatchUpAsync(bool untilSteady = false)
+    {
+        for (var steady = 0; await PullAsync(isExact: true) is { } pulled; )
+        {
+            steady = IsCurrent(pulled) ? steady + 1 : 0;
+            if (steady > 0 && (!untilSteady || steady == SteadyPulls || pulled.Batch.Changes.Length <= SmallPullBytes))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Compares the keys that were modified since the given revisions of each side.</summary>
+    async Task<Problem?> CompareAsync((long Source, long Target) after)
+    {
+        var digest = new DigestRequest
+        {
+            Identity = identity,
+            Revision = request.AfterRevision,
+            AfterRevision = after.Source,
+        };
+        var digests = await Task.WhenAll(
+            target.DigestAsync(writer.Tenant, after.Target, canceled),
+            source.DigestAsync(digest, canceled)
+        );
+        var (own, theirs) = (digests[0], digests[1]);
+        return own.Equals(theirs)
+            ? null
+            : LinkPlanner.ProblemOf(
+                ProblemReason.HashMismatch,
+                $"the copy differs from the source at revision {digest.Revision}: {own.Keys} keys with hash"
+                    + $" {own.Hash:x16} instead of {theirs.Keys} with {theirs.Hash:x16}; copy the source again"
+            );
+    }
+
+    /// <param name="isExact">Whether leases and compaction points must be replicated too.</param>
+    async Task<PullResponse?> PullAsync(bool isExact)
+    {
+        var started = target.NowMs;
+        // The second condition holds if the clock has been set back.
+        request.WithMetadata = isExact || started >= metadataDueMs || started < syncedMs;
+        if (await source.PullAsync(request.Clone(), canceled) is not { } pulled)
+            return null;
+        var batch = pulled.Batch;
+        syncedMs = started - pulled.StalenessMs;
+        if (request.WithMetadata || !batch.Changes.IsEmpty || batch.Auth is not null)
+            await writer.WriteAsync(batch, ProgressOf(pulled));
+        if (request.WithMetadata)
+            metadataDueMs = started + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
+        (request.AfterRevision, request.AuthRevision) = (batch.Revision, pulled.AuthRevision);
+        request.LeaseDigest = pulled.LeaseDigest;
+        return pulled;
+    }
+
+    LinkProgress ProgressOf(PullResponse pulled) =>
+        new()
+        {
+            RevisionTimeMs = pulled.RevisionTimeMs,
+            SourceRevision = pulled.SourceRevision,
+            SourceRole = pulled.SourceRole,
+            SyncedTimeMs = syncedMs,
+            Problem =
+                pulled.SourceRole == ClusterRole.Fenced && !writer.Current.Link.IsFencing
+                    ? LinkPlanner.ProblemOf(
+                        ProblemReason.SourceNotReady,
+                        "the source is fenced; if another cluster has been promoted, follow that cluster instead"
+                    )
+                    : null,
+        };
+
+    TimeSpan PauseAfter(PullResponse pulled) =>
+        pulled.Batch.Changes.IsEmpty && source.PollInterval < IdleInterval ? IdleInterval : source.PollInterval;
+
+    static bool IsCurrent(PullResponse pulled) => pulled.Batch.Revision >= pulled.SourceRevision;
+
+    static Problem FenceRejected() =>
+        LinkPlanner.ProblemOf(
+            ProblemReason.SourceNotReady,
+            "the source could not be fenced: it is not the primary, it is switching over to another target, or the"
+                + " tenant is being restored"
+        );
+}

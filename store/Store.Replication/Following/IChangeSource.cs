@@ -1,0 +1,38 @@
+using Store.Protocol.Replication;
+
+namespace Store.Replication.Following;
+
+/// <summary>
+/// What a <see cref="Follower"/> copies: a cluster, one of its tenants, a backup location or etcd. The methods
+/// correspond to those of <c>ReplicationSource</c> in replication.proto, and throw <see cref="ReplicationException"/>.
+/// They must not wait indefinitely for an unreachable source.
+/// </summary>
+public interface IChangeSource : IDisposable
+{
+    /// <summary>Whether a switchover is possible. Otherwise, the target can only fail over.</summary>
+    bool CanFence => true;
+
+    /// <summary>The pause between two pulls that reach the source's current state.</summary>
+    TimeSpan PollInterval => TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Describes the source. The result has at least one epoch.</summary>
+    Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken);
+
+    /// <summary>Streams the content. The last batch, and no other, has its revision set.</summary>
+    IAsyncEnumerable<ChangeBatch> CopyAsync(SourceIdentity identity, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Returns the changes after a revision, or <c>null</c> if the source cannot provide them and must be copied again.
+    /// A response that has reached its source revision includes every write that was acknowledged before the call.
+    /// </summary>
+    Task<PullResponse?> PullAsync(PullRequest request, CancellationToken cancellationToken);
+
+    Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Stops the source durably. Returns <c>false</c> if the source has rejected the request and is not fenced for it.
+    /// </summary>
+    Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken);
+
+    Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken);
+}

@@ -1,0 +1,38 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.State;
+
+namespace Store.Replication.Following;
+
+/// <summary>
+/// The state that a <see cref="Follower"/> writes to, together with its clock and its randomness. It is a running
+/// member, the data directory of a migration, or a simulated member.
+/// </summary>
+public interface IChangeTarget
+{
+    /// <summary>The latest state. It includes every command for which <see cref="ProposeAsync"/> has returned.</summary>
+    StateView View { get; }
+
+    /// <summary>The cluster's quota, or 0 for none.</summary>
+    long QuotaBytes { get; }
+
+    /// <summary>The maximum size of the batch in one command.</summary>
+    int MaxBatchBytes { get; }
+
+    /// <summary>The wall-clock time, in milliseconds since the Unix epoch.</summary>
+    long NowMs { get; }
+
+    /// <summary>Returns a random number other than 0.</summary>
+    ulong NewId();
+
+    /// <summary>Completes when <see cref="View"/> has every command that was committed before the call.</summary>
+    Task<StoreError> ReadIndexAsync(CancellationToken cancellationToken);
+
+    /// <summary>Applies a command and returns its error. After a timeout, the command may still be applied.</summary>
+    Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken);
+
+    /// <summary>Returns the <see cref="ContentHash"/> of the current keys that were modified after a revision.</summary>
+    Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken);
+
+    Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken);
+}

@@ -1,0 +1,72 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.Rpc.Wire;
+using Store.State;
+
+namespace Store.Replication.Following;
+
+/// <summary>
+/// Proposes the steps of one session. It counts the steps itself, so the session fails as soon as any other step has
+/// been applied, such as one from a former leader.
+/// </summary>
+sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToken canceled)
+{
+    const uint PurgeBatchSize = 200;
+
+    ulong sequence = opened.Sequence;
+
+    /// <summary>The link as it is now, including requests that users have made during the session.</summary>
+    public LinkState Current =>
+        target.View.Replication.Links.GetValueOrDefault(opened.Tenant) is { } link && link.Link.Id == opened.Link.Id
+            ? link
+            : throw Rejected(StoreError.LinkChanged);
+
+    public Tenant? Tenant =>
+        opened.Tenant == 0
+            ? null
+            : target.View.Auth.Tenants.Find(opened.Tenant) ?? throw Rejected(StoreError.LinkChanged);
+
+    public async Task StepAsync(LinkStep step)
+    {
+        (step.Tenant, step.Link, step.Sequence) = (opened.Tenant, opened.Link.Id, ++sequence);
+        await ProposeAsync(new() { Step = step });
+    }
+
+    public async Task ProposeAsync(ReplicationCommand command)
+    {
+        canceled.ThrowIfCancellationRequested();
+        if (await target.ProposeAsync(command, canceled) is not StoreError.None and var error)
+            throw Rejected(error);
+    }
+
+    /// <summary>Applies a batch, and records the progress together with its last part.</summary>
+    public async Task WriteAsync(ChangeBatch batch, LinkProgress progress)
+    {
+        var steps = BatchSplitter.Split(batch, opened.Tenant != 0, target.MaxBatchBytes).ToList();
+        steps[^1].Progress = progress;
+        foreach (var step in steps)
+            await StepAsync(step);
+    }
+
+    /// <summary>Deletes the keys and leases of a tenant.</summary>
+    public async Task PurgeAsync()
+    {
+        while (opened.Tenant != 0 && target.View.UsageOf(opened.Tenant) is not { Keys: 0, Leases: 0 })
+            await StepAsync(new() { Purge = PurgeBatchSize });
+    }
+
+    /// <summary>Records the progress if it has changed.</summary>
+    public Task ReportAsync(LinkProgress progress) =>
+        progress.Equals(Current.Progress) ? Task.CompletedTask : StepAsync(new() { Progress = progress });
+
+    public static ReplicationException Rejected(StoreError error)
+    {
+        var message = $"the target rejected a replicated change: {StatusMapping.ToStatus(error).Detail}";
+        return error switch
+        {
+            StoreError.NoSpace or StoreError.StateMemoryFull => new(ProblemReason.InsufficientQuota, message),
+            StoreError.LinkChanged => ReplicationException.Outdated(message),
+            _ => new(ProblemReason.Failed, message),
+        };
+    }
+}

@@ -1,0 +1,19 @@
+using Store.Protocol.Replication;
+using Store.State;
+
+namespace Store.Replication.Following;
+
+/// <summary>
+/// Ends one session of a <see cref="Follower"/>. The message is one line that states the problem and the remedy.
+/// </summary>
+public sealed class ReplicationException(ProblemReason reason, string message, Exception? inner = null)
+    : Exception(message, inner)
+{
+    public Problem Problem { get; } = LinkPlanner.ProblemOf(reason, message);
+
+    /// <summary>Whether the link or the source has merely changed, so that the next session can continue.</summary>
+    public bool IsOutdated { get; private init; }
+
+    public static ReplicationException Outdated(string message) =>
+        new(ProblemReason.SourceNotReady, message) { IsOutdated = true };
+}

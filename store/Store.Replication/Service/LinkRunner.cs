@@ -1,0 +1,118 @@
+using Microsoft.Extensions.Logging;
+using Store.Node.Replication;
+using Store.Protocol.Replication;
+using Store.Replication.Following;
+using Store.Replication.Sources;
+using Store.State;
+
+namespace Store.Replication.Service;
+
+/// <summary>Runs a <see cref="Follower"/> for each link while this member is the leader.</summary>
+public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory sources, ILogger logger)
+{
+    /// <summary>The interval of the leadership check, and of the attempts to open a source.</summary>
+    static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    readonly Dictionary<uint, (Job Job, CancellationTokenSource Cancel, Task Done)> running = [];
+
+    /// <summary>Runs until <paramref name="stopping"/> is canceled.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        sources.Clean();
+        var changed = new SemaphoreSlim(0);
+        var (published, wasLeader) = (node.View.Replication, false);
+        node.Published += view =>
+        {
+            var isLeader = view.Replication.Links.Count > 0 && node.IsLeader;
+            if ((!ReferenceEquals(published, view.Replication) || isLeader != wasLeader) && changed.CurrentCount == 0)
+                changed.Release();
+            (published, wasLeader) = (view.Replication, isLeader);
+        };
+        for (var logged = ReplicationView.Empty; !stopping.IsCancellationRequested; )
+        {
+            var view = node.View;
+            ReplicationLog.LogChanges(logger, logged, view);
+            logged = view.Replication;
+            if (sources.Flags is not null && node.IsLeader && view.Replication.Cluster is null)
+                await target.ProposeAsync(new() { Create = new() { Id = target.NewId() } }, stopping);
+            await SynchronizeAsync(node.IsLeader ? view.Replication : ReplicationView.Empty);
+            await ((Task)changed.WaitAsync(CheckInterval, stopping)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
+        }
+        await SynchronizeAsync(ReplicationView.Empty);
+    }
+
+    async Task SynchronizeAsync(ReplicationView replication)
+    {
+        var wanted = replication
+            .Links.Values.Where(link => link.Tenant == 0 || replication.Role == ClusterRole.Primary)
+            .ToDictionary(link => link.Tenant, JobOf);
+        foreach (
+            var (tenant, (_, cancel, done)) in running
+                .Where(each => each.Value.Job != wanted.GetValueOrDefault(each.Key))
+                .ToList()
+        )
+        {
+            await cancel.CancelAsync();
+            running.Remove(tenant);
+            _ = done.ContinueWith(_ => cancel.Dispose(), TaskScheduler.Default);
+        }
+        foreach (var (tenant, job) in wanted.Where(each => !running.ContainsKey(each.Key)))
+        {
+            var cancel = new CancellationTokenSource();
+            running[tenant] = (job, cancel, Task.Run(() => FollowAsync(tenant, job.Source, cancel.Token)));
+        }
+    }
+
+    Job JobOf(LinkState link) =>
+        new(
+            link.Link.Id,
+            sources.SourceOf(link.Tenant, link.Link),
+            link.IsCanceling ? (link.Link.Intent, link.Link.IsFencing) : null,
+            link.Link.Stage == LinkStage.Monitoring
+        );
+
+    async Task FollowAsync(uint tenant, Source? source, CancellationToken canceled)
+    {
+        while (!canceled.IsCancellationRequested)
+        {
+            try
+            {
+                await FollowOnceAsync(tenant, source, canceled);
+            }
+            catch (Exception failure)
+            {
+                if (!canceled.IsCancellationRequested)
+                    ReplicationLog.FollowerFailed(logger, failure);
+            }
+            await target.DelayAsync(CheckInterval, canceled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    async Task FollowOnceAsync(uint tenant, Source? source, CancellationToken canceled)
+    {
+        OpenSource? open = null;
+        ReplicationException? unusable = null;
+        try
+        {
+            open = sources.Open(source);
+        }
+        catch (ReplicationException failure)
+        {
+            unusable = failure;
+        }
+        using (open)
+        {
+            // A link whose source cannot be opened still reports that, and can still be canceled.
+            var follower = new Follower(open?.Source ?? new UnusableSource(unusable!), target, tenant);
+            await (open is null ? follower.RunOnceAsync(canceled) : follower.RunAsync(canceled));
+        }
+    }
+
+    /// <summary>
+    /// What a follower was started for. A change restarts the follower, which interrupts a call to a source that does
+    /// not respond. A switchover request is not such a change, because it would restart a copy.
+    /// </summary>
+    sealed record Job(ulong Link, Source? Source, (LinkIntent, bool)? Cancellation, bool IsMonitoring);
+}

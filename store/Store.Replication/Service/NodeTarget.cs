@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using Store.Api;
+using Store.Api.Tenants;
+using Store.Node.Replication;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.Replication.Following;
+using Store.State;
+
+namespace Store.Replication.Service;
+
+/// <summary>Lets a follower write to a running member. A tenant's changes yield to the other tenants' requests.</summary>
+public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options, TimeProvider time) : IChangeTarget
+{
+    const int MaxBytes = 512 << 10;
+
+    public StateView View => node.View;
+
+    public long QuotaBytes => Math.Max(0, options.QuotaBytes);
+
+    /// <summary>Leaves room in a request for the fields of the command.</summary>
+    public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);
+
+    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
+    public Task<StoreError> ReadIndexAsync(CancellationToken cancellationToken) =>
+        node.ReadIndexAsync(cancellationToken).AsTask();
+
+    public Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken) =>
+        command.Step
+            is { Tenant: not 0 }
+                and ({ Batch.Changes.IsEmpty: false } or { Fragment: not null } or { Purge: > 0 })
+            ? pacer.RunAsync(() => ProposeAsync(command), cancellationToken)
+            : ProposeAsync(command);
+
+    public async Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken)
+    {
+        // Only other tenants can have an incomplete revision, which does not affect the tenant's keys.
+        using var pinned = node.View.Pin();
+        return await HashAsync(
+            onPage => ContentHash.Of(pinned, tenant, pinned.View.Revision.Value, after, onPage),
+            cancellationToken
+        );
+    }
+
+    public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+        Task.Delay(delay, time, cancellationToken);
+
+    /// <summary>
+    /// Runs a hash on its own thread. A long one uses at most half of a CPU, because the cluster serves clients
+    /// meanwhile. The short one during a switchover's pause is never slowed down.
+    /// </summary>
+    internal static Task<T> HashAsync<T>(Func<Action, T> hash, CancellationToken cancellationToken)
+    {
+        var (grace, slice) = (TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(2));
+        var (started, resumed) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp());
+        return Task.Factory.StartNew(
+            () => hash(OnPage),
+            cancellationToken,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+        void OnPage()
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (
+                Stopwatch.GetElapsedTime(started) < grace
+                || Stopwatch.GetElapsedTime(resumed) is var busy && busy < slice
+            )
+                return;
+            cancellationToken.WaitHandle.WaitOne(busy < grace ? busy : grace);
+            resumed = Stopwatch.GetTimestamp();
+        }
+    }
+
+    async Task<StoreError> ProposeAsync(ReplicationCommand command)
+    {
+        var reply = await node.ProposeAsync(new() { Replication = command });
+        return reply.Error != StoreError.None ? reply.Error : reply.Result!.Error;
+    }
+}

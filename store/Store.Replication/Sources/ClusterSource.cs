@@ -1,0 +1,137 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using Store.Agent.Members;
+using Store.Protocol.Replication;
+using Store.Replication.Following;
+using static Store.Protocol.Replication.ReplicationSource;
+
+namespace Store.Replication.Sources;
+
+/// <summary>Another StoreCluster, or one of its tenants. A call that fails is repeated on the other members.</summary>
+/// <param name="tenant">The name of the tenant, or empty for the whole cluster.</param>
+sealed class ClusterSource(IReadOnlyList<MemberClient> members, string tenant) : IChangeSource
+{
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A pull can be large, and waits while the source applies a large command.</summary>
+    static readonly TimeSpan PullTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>A digest reads all data. The connection's keepalive detects a source that has disappeared.</summary>
+    static readonly TimeSpan DigestTimeout = TimeSpan.FromHours(6);
+
+    int current;
+
+    public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
+    {
+        var request = new DescribeRequest { Tenant = tenant, ChecksumRevision = checksumRevision };
+        var info = await CallAsync(
+            (client, call) => client.DescribeAsync(request, call),
+            RequestTimeout,
+            null,
+            cancellationToken
+        );
+        return info!.Epochs.Count > 0
+            ? info
+            : throw new ReplicationException(ProblemReason.SourceNotReady, "the source has no identity yet");
+    }
+
+    public async IAsyncEnumerable<ChangeBatch> CopyAsync(
+        SourceIdentity identity,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var member = members[current];
+        await using var batches = member
+            .StreamAsync(
+                (channel, headers) =>
+                    new ReplicationSourceClient(channel).Copy(
+                        new() { Identity = identity },
+                        headers,
+                        null,
+                        cancellationToken
+                    ),
+                cancellationToken
+            )
+            .GetAsyncEnumerator(cancellationToken);
+        while (await NextAsync(batches, member, cancellationToken))
+            yield return batches.Current;
+    }
+
+    public Task<PullResponse?> PullAsync(PullRequest request, CancellationToken cancellationToken) =>
+        CallAsync(
+            (client, call) => client.PullAsync(request, call),
+            PullTimeout,
+            StatusCode.OutOfRange,
+            cancellationToken
+        );
+
+    public async Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken) =>
+        (await CallAsync((client, call) => client.DigestAsync(request, call), DigestTimeout, null, cancellationToken))!;
+
+    public async Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken) =>
+        await CallAsync(
+            (client, call) => client.FenceAsync(request, call),
+            RequestTimeout,
+            StatusCode.FailedPrecondition,
+            cancellationToken
+        )
+            is not null;
+
+    public Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken) =>
+        CallAsync((client, call) => client.UnfenceAsync(request, call), RequestTimeout, null, cancellationToken);
+
+    public void Dispose()
+    {
+        foreach (var member in members)
+            member.Dispose();
+    }
+
+    /// <param name="expected">The status code for which <c>null</c> is returned.</param>
+    async Task<T?> CallAsync<T>(
+        Func<ReplicationSourceClient, CallOptions, AsyncUnaryCall<T>> call,
+        TimeSpan timeout,
+        StatusCode? expected,
+        CancellationToken cancellationToken
+    )
+        where T : class
+    {
+        for (var remaining = members.Count - 1; ; remaining--, current = (current + 1) % members.Count)
+        {
+            var member = members[current];
+            try
+            {
+                return await member.InvokeAsync(
+                    (channel, headers) =>
+                        call(new(channel), new(headers, DateTime.UtcNow + timeout, cancellationToken)).ResponseAsync,
+                    cancellationToken
+                );
+            }
+            catch (Exception e) when (SourceErrors.IsExpected(e))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                if (expected is not null && SourceErrors.CodeOf(e) == expected)
+                    return null;
+                var explained = SourceErrors.Explain(e, member.Options.Endpoint);
+                if (remaining == 0 || explained.Problem.Reason != ProblemReason.SourceUnreachable)
+                    throw explained;
+            }
+        }
+    }
+
+    static async Task<bool> NextAsync(
+        IAsyncEnumerator<ChangeBatch> batches,
+        MemberClient member,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await batches.MoveNextAsync();
+        }
+        catch (Exception e) when (SourceErrors.IsExpected(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw SourceErrors.Explain(e, member.Options.Endpoint);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.Collections.Frozen;
+using Store.Node.Replication;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Tenants;
+using Store.Protocol.V3electionpb;
+using Store.Rpc.Calls;
+using Store.State;
+
+namespace Store.Rpc.Pipeline;
+
+/// <summary>
+/// Rejects requests for keys and leases that another cluster serves, and then closes the connection. The client
+/// resolves its endpoint again when it reconnects, which is how it reaches the new primary or the tenant's new cluster.
+/// </summary>
+/// <remarks>
+/// This check only makes requests fail early. The fence itself is in the state machine for writes, and follows the read
+/// index for linearizable reads (see <see cref="NodeCalls"/>).
+/// </remarks>
+sealed class RoleStage : RpcStage
+{
+    static readonly FrozenSet<string> KeyServices =
+    [
+        KV.Descriptor.FullName,
+        Watch.Descriptor.FullName,
+        Lease.Descriptor.FullName,
+        Protocol.V3lockpb.Lock.Descriptor.FullName,
+        Election.Descriptor.FullName,
+    ];
+
+    readonly INode node;
+    readonly bool hasStandbyFlag;
+    CancellationTokenSource historyEnded = new();
+
+    /// <param name="hasStandbyFlag">Whether the member was started with <c>--standby-of</c>.</param>
+    public RoleStage(INode node, bool hasStandbyFlag)
+    {
+        (this.node, this.hasStandbyFlag) = (node, hasStandbyFlag);
+        var published = node.View.Replication;
+        node.Published += view =>
+        {
+            // Do not dispose the canceled source, because streams may still hold its token.
+            if (!ReferenceEquals(published, view.Replication) && EndsStreams(published, view.Replication))
+                _ = Interlocked.Exchange(ref historyEnded, new()).CancelAsync();
+            published = view.Replication;
+        };
+    }
+
+    public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
+    {
+        if (call.Stream is null || !ServesKeys(call))
+            return default;
+        call.Stream.EndWhen(StoreError.ClusterFenced, Volatile.Read(ref historyEnded).Token);
+        return call.Method.IsDuplex ? OnRequestAsync(call) : default;
+    }
+
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
+    {
+        var replication = node.View.Replication;
+        var error = replication.WriteErrorFor(hasStandbyFlag);
+        if (error == StoreError.None || !ServesKeys(call))
+            return default;
+        var isStaleRead =
+            call.Request is RangeRequest { Serializable: true }
+            || call.Method.IsServedByLearners(call.Request)
+            || call.Method.Descriptor.Service == Watch.Descriptor;
+        return isStaleRead && replication.WriteError == StoreError.NotPrimary ? default : new(error);
+    }
+
+    /// <summary>A watch stream survives a rejected request, so it must be ended explicitly.</summary>
+    public override void OnRequestChecked(RpcCall call, RpcResult result)
+    {
+        if (result.Failed && call.Method.IsDuplex && (IsElsewhere(result.Error) || HasMoved(call)))
+            call.Stream!.EndWhen(IsElsewhere(result.Error) ? result.Error : StoreError.TenantUnavailable, new(true));
+    }
+
+    /// <summary>A standby may have discarded its data while a serializable read was waiting.</summary>
+    public override RpcResult OnResponse(RpcCall call, RpcResult response)
+    {
+        if (!node.View.Replication.IsCopying || !ServesKeys(call))
+            return response;
+        response.Release();
+        return StoreError.StandbyCopying;
+    }
+
+    public override void OnEnd(RpcCall call)
+    {
+        if (
+            call.Status.StatusCode == Grpc.Core.StatusCode.Unavailable
+            && (
+                (node.View.Replication.WriteErrorFor(hasStandbyFlag) != StoreError.None && ServesKeys(call))
+                || HasMoved(call)
+            )
+        )
+            call.Connection?.RequestClose();
+    }
+
+    static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);
+
+    static bool IsElsewhere(StoreError error) =>
+        error is StoreError.NotPrimary or StoreError.StandbyCopying or StoreError.ClusterFenced;
+
+    bool HasMoved(RpcCall call) =>
+        call.Tenant is { } tenant && node.View.Auth.Tenants.Find(tenant.Id)?.State == TenantState.Moved;
+
+    /// <summary>
+    /// Streams survive a standby's planned promotion. They end when reads stop or the history is replaced, which a
+    /// member that installs a snapshot may see only afterward.
+    /// </summary>
+    static bool EndsStreams(ReplicationView before, ReplicationView now) =>
+        (before.ReadError == StoreError.None && now.ReadError != StoreError.None)
+        || (before.WriteError == StoreError.None && now.WriteError != StoreError.None)
+        || before.Record.Generation != now.Record.Generation
+        || now.Record.Epochs.Skip(before.Record.Epochs.Count).Any(epoch => epoch.Forced);
+}

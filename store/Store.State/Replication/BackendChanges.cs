@@ -1,0 +1,76 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+
+namespace Store.State;
+
+/// <summary>
+/// Converts the buckets of an etcd backend to batches. Every kind of source copies through this class: a live state, an
+/// etcd snapshot, and a full or incremental backup. Invalid data causes a <see cref="BackendFormatException"/>.
+/// </summary>
+public static class BackendChanges
+{
+    const int BatchBytes = 256 << 10;
+
+    /// <summary>Returns the batches of a whole backend. Only the last has its revision set.</summary>
+    /// <param name="read">Returns the pairs of a bucket in order, or nothing if the bucket does not exist.</param>
+    /// <param name="auth">The users, roles and tenants for the first batch, if they are replicated.</param>
+    /// <param name="after">For an incremental backup, the last revision that the target already has.</param>
+    public static IEnumerable<ChangeBatch> Read(
+        Func<string, IEnumerable<BackendPair>> read,
+        AuthState? auth,
+        long after = 0
+    )
+    {
+        var leases = read(BackendKeys.Lease).Select(pair => ChangeReader.Of(BackendRows.Lease(pair))).ToList();
+        yield return new() { Auth = auth, Leases = { leases } };
+        var (changes, latest) = (new ChangeCodec(), Math.Max(after, Revision.Initial.Value));
+        foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
+        {
+            if (id.Main.Value > latest && changes.Bytes >= BatchBytes)
+                yield return new() { Changes = changes.Take() };
+            latest = Math.Max(latest, id.Main.Value);
+            if (id.Main.Value > after && !value.IsEmpty)
+                changes.Add(new(id, tombstone, value));
+        }
+        var compacted = BackendRows.Meta(read(BackendKeys.Meta)).Compacted;
+        RevisionSegment[] points = [new() { Revision = compacted }];
+        yield return new()
+        {
+            Changes = changes.Take(),
+            Revision = Math.Max(latest, compacted),
+            Leases = { leases },
+            HasAllLeases = true,
+            CompactionPoints = { points },
+            // Only a full backend omits the history below its compacted revision.
+            HistoryFloors = { after == 0 ? points : [] },
+        };
+    }
+
+    /// <summary>Returns a backend's users, roles and tenants.</summary>
+    public static AuthState AuthOf(Func<string, IEnumerable<BackendPair>> read)
+    {
+        var (state, bucket) = (AuthStates.Of(AuthRestore.Read(read)), new TenantBucket(read(BackendKeys.Tenants)));
+        state.Catalog = bucket.Catalog;
+        state.Tenants.Add(bucket.Tenants);
+        return state;
+    }
+
+    /// <summary>Returns the epochs of the cluster that a backend was taken from. etcd's backends have none.</summary>
+    public static IReadOnlyList<Epoch> EpochsOf(Func<string, IEnumerable<BackendPair>> read) =>
+        RecordOf(read).Epochs is { Count: > 0 } epochs
+            ? epochs
+            :
+            [
+                .. Incarnations
+                    .Decode(BackendRows.Meta(read(BackendKeys.Meta)).Incarnations)
+                    .Take(1)
+                    .Select(incarnation => new Epoch { Id = incarnation }),
+            ];
+
+    /// <summary>Returns the epochs and the gaps that a backend records.</summary>
+    internal static ReplicationRecord RecordOf(Func<string, IEnumerable<BackendPair>> read) =>
+        AuthRestore.Parse(
+            ReplicationRecord.Parser,
+            read(BackendKeys.Meta).FirstOrDefault(pair => pair.Key.Span.SequenceEqual(BackendKeys.Replication)).Value
+        );
+}

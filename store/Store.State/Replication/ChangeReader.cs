@@ -1,0 +1,170 @@
+using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>Serves a target's requests from one pinned view of the source, which has no incomplete revision.</summary>
+public sealed class ChangeReader
+{
+    /// <summary>The number of bytes of rows, including those of other tenants, after which a response ends.</summary>
+    public const int DefaultPullBytes = 4 << 20;
+
+    readonly PinnedView pinned;
+    readonly Tenant? tenant;
+
+    ChangeReader(PinnedView pinned, Tenant? tenant) => (this.pinned, this.tenant) = (pinned, tenant);
+
+    StateView View => pinned.View;
+
+    KeySpan Keys => tenant?.Keys ?? KeySpan.All;
+
+    Keyspace Keyspace => tenant?.Keyspace ?? Keyspace.Whole;
+
+    /// <summary>Can return <c>StandbyCopying</c>, <c>NoLeader</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.</summary>
+    public static StoreError Describe(PinnedView pinned, DescribeRequest request, out SourceInfo info)
+    {
+        var view = pinned.View;
+        var tenant = view.Auth.Tenants.Find(request.Tenant);
+        info = new()
+        {
+            Role = view.Replication.Role,
+            Epochs = { Lineage.Of(view) },
+            Revision = view.Revision.Value,
+            Bytes = tenant is null ? view.LiveBytes : view.UsageOf(tenant.Id).Bytes,
+            Tenant = tenant is null ? null : AuthStates.Of(view.Auth, tenant),
+            IsSuperseded = view.Replication.IsSuperseded,
+        };
+        if (ChecksumOf(pinned, request.ChecksumRevision) is { } checksum)
+            info.Checksum = checksum;
+        return view.Replication.IsCopying ? StoreError.StandbyCopying
+            : info.Epochs.Count == 0 ? StoreError.NoLeader
+            : request.Tenant.Length > 0 && tenant is null ? StoreError.TenantNotFound
+            : tenant is { State: not (TenantState.Active or TenantState.Moved) } ? StoreError.TenantBusy
+            : StoreError.None;
+    }
+
+    /// <summary>Returns the checksum of a revision, or <c>null</c> if the view may lack some of its changes.</summary>
+    public static uint? ChecksumOf(PinnedView pinned, long revision) =>
+        revision > Math.Max(1, pinned.View.CompactionPoints.Highest) && revision <= pinned.View.CompleteRevision.Value
+            ? pinned.RevisionChecksum(new(revision))
+            : null;
+
+    /// <summary>Returns a reader, or <c>null</c> if the view is not of the source that the target expects.</summary>
+    public static ChangeReader? Open(PinnedView pinned, SourceIdentity? identity)
+    {
+        var view = pinned.View;
+        if (identity is null || view.Replication.IsCopying || Lineage.Of(view) is not [.., var epoch])
+            return null;
+        var tenant = view.Auth.Tenants.Find(identity.Tenant);
+        return
+            epoch.Id == identity.Epoch
+            && (identity.Tenant == 0 || tenant is { State: TenantState.Active or TenantState.Moved })
+            ? new(pinned, tenant)
+            : null;
+    }
+
+    /// <summary>Returns the content lazily, so the view must stay pinned during enumeration.</summary>
+    public IEnumerable<ChangeBatch> Copy()
+    {
+        var buckets = tenant is null ? EtcdBackend.Buckets(pinned) : TenantBackend.Buckets(pinned, tenant);
+        return BackendChanges.Read(name => buckets.FirstOrDefault(each => each.Name == name)?.Pairs ?? [], Auth());
+    }
+
+    /// <summary>Can return <c>Compacted</c> or <c>FutureRevision</c>.</summary>
+    /// <param name="nowMs">The source's wall-clock time.</param>
+    public StoreError Pull(PullRequest request, long nowMs, out PullResponse response, int maxBytes = DefaultPullBytes)
+    {
+        response = new() { SourceRevision = View.Revision.Value, SourceRole = View.Replication.Role };
+        if (Check(request.AfterRevision) is not StoreError.None and var error)
+            return error;
+        var batch = response.Batch = ReadChanges(request.AfterRevision, maxBytes, out var usesLeases);
+        var isCurrent = batch.Revision == View.Revision.Value;
+        // A lease that comes and goes between two lists leaves the digest as it was, but must be removed at the target.
+        (response.AuthRevision, response.LeaseDigest) = (View.Auth.Revision, usesLeases ? 0 : request.LeaseDigest);
+        if (request.AuthRevision != View.Auth.Revision)
+            batch.Auth = Auth();
+        if (request.WithMetadata && isCurrent && response.LeaseDigest != View.LeaseDigest)
+        {
+            var leases = pinned.Leases.Where(lease => tenant is null || lease.Tenant == tenant.Id).Select(ForTarget);
+            batch.Leases.Add([.. leases.ExceptBy(batch.Leases.Select(lease => lease.Id), lease => lease.Id)]);
+            (batch.HasAllLeases, response.LeaseDigest) = (true, View.LeaseDigest);
+        }
+        // The end of a tenant's restore changes its definition and its compaction point together.
+        if (tenant is null && (request.WithMetadata || batch.Auth is not null))
+        {
+            batch.CompactionPoints.Add(View.CompactionPoints.ToMessage());
+            batch.HistoryFloors.Add(View.HistoryFloors.ToMessage());
+        }
+        response.RevisionTimeMs = pinned.RevisionTimes.TimeOf(new(batch.Revision), nowMs) ?? nowMs;
+        response.StalenessMs =
+            (isCurrent ? 0 : Math.Max(0, nowMs - response.RevisionTimeMs))
+            + (View.Replication.Cluster?.LagMs(nowMs) ?? 0);
+        return StoreError.None;
+    }
+
+    /// <summary>Can return <c>Compacted</c> or <c>FutureRevision</c>.</summary>
+    /// <param name="onPage">Called between pages of rows. It may wait, or throw to cancel.</param>
+    public StoreError Digest(DigestRequest request, Action onPage, out ContentDigest digest)
+    {
+        var error = Check(request.Revision);
+        digest =
+            error == StoreError.None
+                ? ContentHash.Of(pinned, tenant, request.Revision, request.AfterRevision, onPage)
+                : new();
+        return error;
+    }
+
+    internal static ReplicatedLease Of(LeaseInfo lease) =>
+        new()
+        {
+            Id = lease.Id.Value,
+            Ttl = lease.GrantedSeconds,
+            Tenant = lease.Tenant,
+        };
+
+    StoreError Check(long revision) =>
+        revision > View.Revision.Value ? StoreError.FutureRevision
+        : revision < Math.Max(1, View.HistoryFloors.HighestIn(Keys)) ? StoreError.Compacted
+        : StoreError.None;
+
+    AuthState Auth() => tenant is null ? AuthStates.Of(View.Auth) : AuthStates.Of(View.Auth, tenant);
+
+    ChangeBatch ReadChanges(long after, int maxBytes, out bool usesLeases)
+    {
+        var (changes, leases, bytes) = (new ChangeCodec(), new HashSet<long>(), 0L);
+        var (reached, last) = (View.Revision.Value, after);
+        foreach (var (id, row) in pinned.Rows(new(after)))
+        {
+            if (bytes >= maxBytes && id.Main.Value > last)
+            {
+                reached = last;
+                break;
+            }
+            (bytes, last) = (bytes + row.Length, id.Main.Value);
+            var fields = Row.Fields(row.Span);
+            if (tenant is not null && !tenant.Keys.Contains(fields.Key))
+                continue;
+            changes.Add(new(id, Row.IsTombstone(row.Span), ForTarget(Row.KeyValue(row))));
+            if (fields.Lease != 0)
+                leases.Add(fields.Lease);
+        }
+        usesLeases = leases.Count > 0;
+        return new()
+        {
+            Changes = changes.Take(),
+            Revision = reached,
+            Leases = { leases.Select(id => pinned.FindLease(new(id))).OfType<LeaseInfo>().Select(ForTarget) },
+        };
+    }
+
+    ReadOnlyMemory<byte> ForTarget(ReadOnlyMemory<byte> stored)
+    {
+        if (Keyspace.IsIdentity)
+            return stored;
+        var translated = new byte[Keyspace.ClientSize(stored.Span)];
+        Keyspace.WriteForClient(stored.Span, translated);
+        return translated;
+    }
+
+    ReplicatedLease ForTarget(LeaseInfo lease) => new(Of(lease)) { Id = Keyspace.Lease(lease.Id.Value) };
+}

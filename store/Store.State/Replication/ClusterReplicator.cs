@@ -1,0 +1,122 @@
+using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
+using Store.Raft;
+
+namespace Store.State;
+
+/// <summary>Applies a source's changes to a standby, at the revisions that they have at the source.</summary>
+sealed class ClusterReplicator(
+    MvccStore store,
+    KeyValueWriter writer,
+    AuthTable auth,
+    UsageTable usage,
+    LeaseTable leaseTable,
+    LeaseReplicator leases,
+    CompactionRunner compactions,
+    RevisionSkipper skipper
+)
+{
+    /// <summary>
+    /// Applies a batch, or returns <c>InvalidBatch</c> without changing anything. The quota does not apply, because the
+    /// deletions and compactions that would free space follow in the same stream.
+    /// </summary>
+    /// <param name="retainsHistory">Whether compacted history is kept until it is trimmed.</param>
+    public StoreError Apply(ChangeBatch batch, List<ReplicatedChange> changes, bool isCopying, bool retainsHistory)
+    {
+        var users = batch.Auth is null ? auth.View : AuthStates.TryRead(batch.Auth);
+        var last = changes.Count > 0 ? changes[^1].Id.Main.Value : store.Revision;
+        if (
+            users is null
+            || (changes.Count > 0 && changes[0].Id.Main.Value <= store.Revision)
+            || (batch.Revision != 0 && batch.Revision < last)
+        )
+            return StoreError.InvalidBatch;
+        if (batch.Auth is not null)
+            ReplaceAuth(users);
+        foreach (var lease in batch.Leases)
+            leases.Put(new(lease.Id), lease.Ttl, lease.Tenant);
+        foreach (var change in changes)
+            Write(change, isCopying);
+        store.EndCommand();
+        Skip(batch.Revision, isCopying);
+        if (batch.HasAllLeases)
+            leases.Retain(0, batch.Leases.Select(lease => lease.Id));
+        // Tenants may be ahead of the keys, so a row's share of the quota is not known. See DiscountHistory.
+        if (auth.View.Tenants.IsInUse)
+            store.DiscountHistory();
+        var points = Clamp(batch.CompactionPoints);
+        compactions.Raise(points, retainsHistory ? Clamp(batch.HistoryFloors) : points);
+        return StoreError.None;
+    }
+
+    /// <summary>
+    /// Starts a history that no client has seen, after a failover. Clients may know revisions that were lost, so the
+    /// revision is raised and compacted, as in a restore.
+    /// </summary>
+    public void FailOver(LogIndex index)
+    {
+        var replicated = store.Revision;
+        skipper.SkipTo(Math.Min(replicated + RestoreOptions.Default.BumpRevision, BackendRows.MaxRevision));
+        store.RaisePoints(RevisionMap.Uniform(store.Revision));
+        foreach (var tenant in auth.View.Tenants.All)
+            if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)
+                RollBack(tenant, visible, index);
+    }
+
+    /// <summary>
+    /// Fences a tenant whose restore or import had ended at the source, although only some of its changes were
+    /// replicated. The leader's restore job then rolls it back.
+    /// </summary>
+    void RollBack(Tenant tenant, long visible, LogIndex index)
+    {
+        var operation = new TenantOperation
+        {
+            State = visible < store.Floors.HighestIn(tenant.Keys) ? TenantState.Importing : TenantState.Restoring,
+            Id = index.Value,
+            StartRevision = visible,
+            To = new() { Revision = visible, Source = Protocol.History.Source.Store },
+            Failure = "the cluster failed over before a restore or import had been replicated completely",
+        };
+        auth.SaveTenant(tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1)));
+    }
+
+    void Write(in ReplicatedChange change, bool isCopying)
+    {
+        if (change.Id.Main.Value > store.Revision + 1)
+        {
+            store.EndCommand();
+            Skip(change.Id.Main.Value - 1, isCopying);
+        }
+        var fields = change.Fields;
+        leases.Require(fields.Lease, fields.Key);
+        store.SkipToSub(change.Id.Sub);
+        writer.Replicate(fields, change.IsDelete);
+    }
+
+    /// <summary>The gaps of a copy are not recorded, because they are below its history floor.</summary>
+    void Skip(long revision, bool isCopying)
+    {
+        if (isCopying)
+            store.SkipTo(revision);
+        else
+            skipper.SkipTo(revision);
+    }
+
+    RevisionMap Clamp(IEnumerable<RevisionSegment> segments) =>
+        RevisionMap.FromMessage(segments).Min(RevisionMap.Uniform(store.Revision));
+
+    void ReplaceAuth(AuthView next)
+    {
+        var before = auth.View;
+        auth.Replace(next);
+        foreach (var removed in before.Tenants.All.Where(tenant => !IsIn(next.Tenants, tenant)))
+        {
+            auth.Removals.Add(removed, before, store.Revision);
+            usage.Remove(removed.Id);
+        }
+        foreach (var added in next.Tenants.All.Where(tenant => !IsIn(before.Tenants, tenant)))
+            usage.Measure(added, store.Reader.Root, leaseTable);
+
+        static bool IsIn(TenantDirectory tenants, Tenant tenant) => tenants.Find(tenant.Id)?.Keys == tenant.Keys;
+    }
+}

@@ -1,0 +1,134 @@
+using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
+using Store.Raft;
+
+namespace Store.State;
+
+/// <summary>
+/// Applies the source's side of a switchover. A fence belongs to one attempt of one target, so two targets cannot both
+/// be promoted, and a delayed request of a canceled attempt has no effect.
+/// </summary>
+/// <param name="release">Restarts the leases of a tenant, or of the whole cluster for ID 0.</param>
+sealed class FenceRunner(
+    MvccStore store,
+    AuthTable auth,
+    ClusterTable cluster,
+    ReplicationTable table,
+    Action<uint> release
+)
+{
+    const int MaxCanceled = 64;
+
+    IReadOnlyList<Epoch> Epochs => Lineage.Of(table.View, cluster.View);
+
+    public StoreError Fence(FenceRequest request, LogIndex index)
+    {
+        if (request.SupersededBy.Count > 0)
+            return Supersede(request);
+        if (request is not { Identity: { } identity, Attempt: { Number: > 0 } attempt })
+            return StoreError.UnknownMethod;
+        if (Epochs is not [.., var epoch] || epoch.Id != identity.Epoch)
+            return StoreError.SourceChanged;
+        if (IsCanceled(attempt))
+            return StoreError.FenceRejected;
+        var error = identity.Tenant != 0 ? FenceTenant(identity.Tenant, attempt, index) : FenceCluster(request);
+        // The fence may have been left by an earlier attempt, whose delayed cancellation must no longer lift it.
+        if (error == StoreError.None)
+            Cancel(new(attempt) { Number = attempt.Number - 1 });
+        return error;
+    }
+
+    public StoreError Unfence(UnfenceRequest request)
+    {
+        if (request.Attempt is not { } attempt)
+            return StoreError.UnknownMethod;
+        // A standby's tenants are its primary's, which must receive the request instead.
+        if (request.Tenant != 0 && table.View.WriteError is not StoreError.None and var error)
+            return error;
+        if (!Cancel(attempt))
+            return StoreError.None;
+        if (auth.View.Tenants.Find(request.Tenant) is { } tenant && IsFencedFor(tenant, attempt))
+            UnfenceTenant(tenant);
+        if (request.Tenant != 0 || !IsFencedFor(attempt))
+            return StoreError.None;
+        table.Change(record => record.Fence = null);
+        release(0);
+        return StoreError.None;
+    }
+
+    /// <summary>Serves a moved tenant again. Nothing has changed, so its clients resume their watches.</summary>
+    public void UnfenceTenant(Tenant tenant)
+    {
+        auth.SaveTenant(
+            tenant.With(record =>
+            {
+                (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, "the move was canceled");
+                record.Since = auth.View.Revision + 1;
+            })
+        );
+        release(tenant.Id);
+    }
+
+    StoreError Supersede(FenceRequest request)
+    {
+        if (Lineage.Compare(Epochs, request.SupersededBy) != Kinship.Newer)
+            return StoreError.FenceRejected;
+        if (table.View.Role != ClusterRole.Standby)
+            table.Change(record => record.Fence = new() { SupersededBy = { request.SupersededBy } });
+        return StoreError.None;
+    }
+
+    StoreError FenceCluster(FenceRequest request)
+    {
+        if (table.View.Role != ClusterRole.Primary)
+            return IsFencedFor(request.Attempt) ? StoreError.None : StoreError.FenceRejected;
+        table.Change(record => record.Fence = request);
+        return StoreError.None;
+    }
+
+    StoreError FenceTenant(uint id, Attempt attempt, LogIndex index)
+    {
+        if (table.View.WriteError is not StoreError.None and var error)
+            return error;
+        if (auth.View.Tenants.Find(id) is not { } tenant)
+            return StoreError.SourceChanged;
+        if (tenant.IsFenced)
+            return IsFencedFor(tenant, attempt) ? StoreError.None : StoreError.FenceRejected;
+        var operation = new TenantOperation
+        {
+            State = TenantState.Moved,
+            Id = index.Value,
+            Token = TokenOf(attempt),
+            StartRevision = store.Revision,
+        };
+        auth.SaveTenant(tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1)));
+        return StoreError.None;
+    }
+
+    bool IsCanceled(Attempt attempt) =>
+        table.View.Record.Canceled.Any(each => each.Link == attempt.Link && each.Number >= attempt.Number);
+
+    /// <summary>Cancels an attempt and all earlier ones. Returns <c>false</c> if it was already canceled.</summary>
+    bool Cancel(Attempt attempt)
+    {
+        if (IsCanceled(attempt))
+            return false;
+        var canceled = table.View.Record.Canceled;
+        table.Change(record =>
+        {
+            record.Canceled.Clear();
+            record.Canceled.Add(
+                canceled.Where(each => each.Link != attempt.Link).Append(attempt).TakeLast(MaxCanceled)
+            );
+        });
+        return true;
+    }
+
+    bool IsFencedFor(Attempt attempt) =>
+        table.View.Role == ClusterRole.Fenced && table.View.Record.Fence.Attempt?.Link == attempt.Link;
+
+    static bool IsFencedFor(Tenant tenant, Attempt attempt) =>
+        tenant.State == TenantState.Moved && tenant.Record.Operation.Token == TokenOf(attempt);
+
+    static string TokenOf(Attempt attempt) => $"link {attempt.Link:x16}";
+}

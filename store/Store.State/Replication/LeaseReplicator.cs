@@ -1,0 +1,72 @@
+using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>
+/// Applies replicated leases. Leases have no revisions, so a batch lists those that its changes refer to, and a
+/// periodic complete list removes the revoked ones.
+/// </summary>
+sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth, ReplicationTable replication)
+{
+    public static bool AreValid(ChangeBatch batch) =>
+        batch.Leases.All(lease => lease is { Id: not 0, Ttl: >= 0 and <= RequestValidation.MaxLeaseTtlSeconds });
+
+    /// <summary>
+    /// Returns why a lease can neither expire nor be renewed: its owner is served by another cluster, or is about to be.
+    /// </summary>
+    public StoreError HoldOf(LeaseInfo? lease) =>
+        replication.View.WriteError is not StoreError.None and var error ? error
+        : lease is { Tenant: not 0 }
+        && auth.View.Tenants.Find(lease.Tenant) is { State: TenantState.Receiving or TenantState.Moved }
+            ? StoreError.TenantUnavailable
+        : StoreError.None;
+
+    /// <summary>Gives held leases their full TTL, and returns them for the leader's lease clock.</summary>
+    /// <param name="tenant">A tenant ID, or 0 for all leases.</param>
+    public List<LeaseInfo> Release(uint tenant)
+    {
+        var released = InScope(tenant);
+        foreach (var lease in released)
+            leases.Checkpoint(lease.Id, 0);
+        return released;
+    }
+
+    public void Put(LeaseId id, long ttlSeconds, uint tenant)
+    {
+        var old = leases.Find(id);
+        if (old is not null && old.GrantedSeconds == ttlSeconds && old.Tenant == tenant)
+            return;
+        if (old is not null)
+            Remove(old);
+        leases.Grant(id, ttlSeconds, tenant);
+        usage.CountLeases(tenant, +1);
+        foreach (var key in old?.AttachedKeys ?? [])
+            leases.Attach(id, key);
+    }
+
+    /// <summary>Creates a placeholder for a key's lease if the source had already revoked it.</summary>
+    public void Require(long id, ReadOnlySpan<byte> key)
+    {
+        if (id != 0 && !leases.Contains(new(id)))
+            Put(new(id), RestoreOptions.LostLeaseSeconds, auth.View.Tenants.OwnerOf(key)?.Id ?? 0);
+    }
+
+    /// <summary>Removes the leases that are not listed and have no keys.</summary>
+    /// <param name="tenant">A tenant ID, or 0 for all leases.</param>
+    public void Retain(uint tenant, IEnumerable<long> ids)
+    {
+        var listed = ids.ToHashSet();
+        foreach (var lease in InScope(tenant).Where(lease => lease.KeyCount == 0 && !listed.Contains(lease.Id.Value)))
+            Remove(lease);
+    }
+
+    List<LeaseInfo> InScope(uint tenant) =>
+        tenant == 0 ? [.. leases.All] : [.. leases.OwnedBy(tenant).Select(id => leases.Find(id)!)];
+
+    void Remove(LeaseInfo lease)
+    {
+        leases.Remove(lease.Id);
+        usage.CountLeases(lease.Tenant, -1);
+    }
+}

@@ -1,0 +1,99 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+
+namespace Store.State;
+
+/// <summary>
+/// Stores the applied replication state. A link's position has its own row, because it changes with every step.
+/// </summary>
+sealed class ReplicationTable(AppliedBatch batch)
+{
+    readonly Dictionary<uint, List<ByteString>> fragments = [];
+
+    public ReplicationView View { get; private set; } = ReplicationView.Empty;
+
+    /// <summary>Returns the generation in a <see cref="MetaKeys.Replication"/> row, which may be missing.</summary>
+    public static ulong GenerationOf(byte[]? row) => ReplicationRecord.Parser.ParseFrom(row ?? []).Generation;
+
+    public void Restore(IKeyValueEngine engine)
+    {
+        var links = View.Links;
+        foreach (var (key, value) in engine.Scan(Table.Meta, MetaKeys.Links, MetaKeys.EndOf(MetaKeys.Links)))
+        {
+            var tenant = (uint)MetaKeys.ReadNumber(key);
+            var position = LinkPosition.Parser.ParseFrom(engine.Get(Table.Meta, MetaKeys.LinkPosition(tenant)) ?? []);
+            links = links.Add(
+                tenant,
+                new(tenant, Link.Parser.ParseFrom(value), position.Sequence, position.Progress ?? new())
+            );
+        }
+        foreach (var (key, value) in engine.Scan(Table.Meta, MetaKeys.Fragments, MetaKeys.EndOf(MetaKeys.Fragments)))
+            FragmentsOf((uint)MetaKeys.ReadNumber(key)).Add(UnsafeByteOperations.UnsafeWrap(value));
+        View = new(ReplicationRecord.Parser.ParseFrom(engine.Get(Table.Meta, MetaKeys.Replication) ?? []), links);
+    }
+
+    public void Change(Action<ReplicationRecord> change)
+    {
+        var record = View.Record.Clone();
+        change(record);
+        batch.Put(Table.Meta, MetaKeys.Replication, record.ToByteArray());
+        View = new(record, View.Links);
+    }
+
+    public void Save(LinkState link)
+    {
+        if (!ReferenceEquals(link.Link, View.Links.GetValueOrDefault(link.Tenant)?.Link))
+            batch.Put(Table.Meta, MetaKeys.Link(link.Tenant), link.Link.ToByteArray());
+        var position = new LinkPosition { Sequence = link.Sequence, Progress = link.Progress };
+        batch.Put(Table.Meta, MetaKeys.LinkPosition(link.Tenant), position.ToByteArray());
+        View = new(View.Record, View.Links.SetItem(link.Tenant, link));
+    }
+
+    public void Remove(uint tenant)
+    {
+        TakeFragments(tenant);
+        batch.Delete(Table.Meta, MetaKeys.Link(tenant));
+        batch.Delete(Table.Meta, MetaKeys.LinkPosition(tenant));
+        View = new(View.Record, View.Links.Remove(tenant));
+    }
+
+    /// <summary>Records skipped revisions, and forgets the gaps that are below every history floor.</summary>
+    public void AddGap(long after, long last, long lowestFloor) =>
+        Change(record =>
+        {
+            while (record.Gaps.Count > 0 && record.Gaps[0].Last <= lowestFloor)
+                record.Gaps.RemoveAt(0);
+            record.Gaps.Add(new RevisionGap { After = after, Last = last });
+        });
+
+    /// <summary>Stores a fragment, unless it is out of order. The first fragment replaces an unfinished batch.</summary>
+    public bool TryAddFragment(uint tenant, BatchFragment fragment)
+    {
+        if (fragment.Index == 0)
+            TakeFragments(tenant);
+        var stored = FragmentsOf(tenant);
+        if (fragment.Index != stored.Count)
+            return false;
+        batch.Put(Table.Meta, MetaKeys.Fragment(tenant, stored.Count), fragment.Data.Memory);
+        stored.Add(fragment.Data);
+        return true;
+    }
+
+    /// <summary>Removes a link's fragments and returns their concatenation.</summary>
+    public byte[] TakeFragments(uint tenant)
+    {
+        if (!fragments.Remove(tenant, out var stored))
+            return [];
+        var (joined, length) = (new byte[stored.Sum(each => each.Length)], 0);
+        for (var i = 0; i < stored.Count; length += stored[i++].Length)
+        {
+            stored[i].CopyTo(joined, length);
+            batch.Delete(Table.Meta, MetaKeys.Fragment(tenant, i));
+        }
+        return joined;
+    }
+
+    List<ByteString> FragmentsOf(uint tenant) =>
+        fragments.TryGetValue(tenant, out var stored) ? stored : fragments[tenant] = [];
+}

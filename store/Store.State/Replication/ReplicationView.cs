@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+
+namespace Store.State;
+
+/// <summary>A link and its position. The messages must not be modified.</summary>
+/// <param name="Tenant">The ID of the tenant that follows the source, or 0 for the whole cluster.</param>
+/// <param name="Sequence">The number of steps that have been applied.</param>
+public sealed record LinkState(uint Tenant, Link Link, ulong Sequence, LinkProgress Progress)
+{
+    public bool IsCanceling => Link.Intent is LinkIntent.CancelSwitchover or LinkIntent.CancelMove;
+
+    /// <summary>Returns the replication lag in milliseconds, or 0 if the link is not following its source.</summary>
+    public long LagMs(long nowMs) => Link.Stage == LinkStage.Following ? Math.Max(0, nowMs - Progress.SyncedTimeMs) : 0;
+
+    internal LinkState With(Action<Link> change)
+    {
+        var changed = Link.Clone();
+        change(changed);
+        return this with { Link = changed };
+    }
+}
+
+/// <summary>
+/// An immutable view of the cluster's role and of the sources that it follows. It is part of every
+/// <see cref="StateView"/>. See docs/design/replication.md.
+/// </summary>
+/// <param name="record">The stored state, which must not be modified.</param>
+public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDictionary<uint, LinkState> links)
+{
+    public static readonly ReplicationView Empty = new(new(), ImmutableSortedDictionary<uint, LinkState>.Empty);
+
+    public ReplicationRecord Record => record;
+
+    /// <summary>The links by tenant ID.</summary>
+    public ImmutableSortedDictionary<uint, LinkState> Links => links;
+
+    /// <summary>The link of the whole cluster.</summary>
+    public LinkState? Cluster { get; } = links.GetValueOrDefault(0u);
+
+    public ClusterRole Role =>
+        Cluster is { Link.Stage: not LinkStage.Monitoring } ? ClusterRole.Standby
+        : record.Fence is not null ? ClusterRole.Fenced
+        : ClusterRole.Primary;
+
+    /// <summary>Whether the cluster's data is incomplete.</summary>
+    public bool IsCopying => Cluster is { Link.Stage: LinkStage.Copying };
+
+    public bool IsSuperseded => record.Fence is { SupersededBy.Count: > 0 };
+
+    /// <summary>The error for writes and linearizable reads, which only the primary serves.</summary>
+    public StoreError WriteError =>
+        Role switch
+        {
+            ClusterRole.Primary => StoreError.None,
+            ClusterRole.Fenced => StoreError.ClusterFenced,
+            _ => IsCopying ? StoreError.StandbyCopying : StoreError.NotPrimary,
+        };
+
+    /// <summary>
+    /// Returns <see cref="WriteError"/> for one member. A member that was started as a standby does not serve until its
+    /// cluster has been promoted, even if it has not reached its source or has data of its own.
+    /// </summary>
+    public StoreError WriteErrorFor(bool hasStandbyFlag) =>
+        hasStandbyFlag && Role == ClusterRole.Primary && Cluster is not { Link.WasPromoted: true }
+            ? StoreError.NotPrimary
+            : WriteError;
+
+    /// <summary>The error for serializable reads and watches.</summary>
+    public StoreError ReadError => WriteError is var error && error == StoreError.NotPrimary ? StoreError.None : error;
+
+    internal Revision AfterGap(Revision from)
+    {
+        for (var i = 0; i < record.Gaps.Count; i++)
+            if (record.Gaps[i].After < from.Value && from.Value <= record.Gaps[i].Last)
+                from = new(record.Gaps[i].Last + 1);
+        return from;
+    }
+
+    /// <summary>
+    /// Returns the revision that precedes the current one by a number of writes, not counting skipped revisions.
+    /// </summary>
+    public Revision RevisionBefore(Revision current, long writes)
+    {
+        var revision = current.Value - writes;
+        foreach (var gap in record.Gaps.Reverse())
+            if (revision < gap.Last)
+                revision -= gap.Last - gap.After;
+        return new(revision);
+    }
+}

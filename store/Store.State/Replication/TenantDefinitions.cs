@@ -1,0 +1,90 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+
+namespace Store.State;
+
+/// <summary>Copies a moving tenant's limits, endpoint and users, so that its credentials work at the target.</summary>
+sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
+{
+    /// <summary>
+    /// Checks that the definition conflicts with nothing in a cluster. A user outside the tenant is never taken over,
+    /// because the move would replace that user's password.
+    /// </summary>
+    /// <param name="tenant">The tenant at the target, or <c>null</c> if it is about to be created.</param>
+    public static StoreError Check(AuthView view, Tenant? tenant, AuthState definition)
+    {
+        if (
+            definition.Tenants is not [var source]
+            || definition.Users.Any(user => user.User is not { Name.Length: > 0 })
+        )
+            return StoreError.InvalidBatch;
+        if (tenant is not null && tenant.Record.RolePrefix != source.RolePrefix)
+            return StoreError.TenantExists;
+        if (source.Endpoint?.ServerNames.Any(name => (view.Tenants.WithServerName(name) ?? tenant) != tenant) == true)
+            return StoreError.TenantServerNameTaken;
+        // A user without roles was left behind by a deleted tenant, such as an earlier copy of this one.
+        return definition
+            .Users.Select(user => view.Users.GetValueOrDefault(user.User.Name.ToStringUtf8()))
+            .Any(user => user is { Roles.Length: > 0 } && (tenant is null || view.TenantOf(user.Name) != tenant))
+            ? StoreError.TenantUserTaken
+            : StoreError.None;
+    }
+
+    /// <summary>Creates an empty tenant of the same kind as the source.</summary>
+    public StoreError Create(string name, AuthState? definition, ByteString seed)
+    {
+        if (definition is not null && Check(auth.View, null, definition) is not StoreError.None and var conflict)
+            return conflict;
+        if (definition?.Tenants[0].RolePrefix is not { IsEmpty: false } prefix)
+            return tenants.Create(new() { Name = name }, seed);
+        var record = new TenantRecord { Name = name, RolePrefix = prefix };
+        var error =
+            tenants.Tenants.Catalog.Settings?.RoleTenants != true ? StoreError.RoleTenantsDisabled
+            : tenants.Tenants.Overlaps(KeySpan.OfPrefix(prefix)) ? StoreError.TenantPrefixOverlap
+            : tenants.HasKeys(KeySpan.OfPrefix(prefix)) ? StoreError.TenantNotEmpty
+            : tenants.CheckReservedKeys();
+        if (error != StoreError.None || (error = auth.AddRole(name)) != StoreError.None)
+            return error;
+        auth.GrantPermission(new() { Name = name, Perm = TenantRepair.RoleOf(new(record)).Permissions[0].ToMessage() });
+        tenants.Add(record);
+        return StoreError.None;
+    }
+
+    /// <param name="isMirror">
+    /// Whether the move created the tenant. Otherwise, the tenant keeps its own limits, owner, endpoint and users.
+    /// </param>
+    public StoreError Update(Tenant tenant, AuthState definition, bool isMirror)
+    {
+        if (Check(auth.View, tenant, definition) is not StoreError.None and var error)
+            return error;
+        var source = definition.Tenants[0];
+        var updated = tenant.With(record =>
+        {
+            if (isMirror)
+                (record.Limits, record.Owner) = (source.Limits, source.Owner);
+            if (isMirror || record.Endpoint is not { ServerNames.Count: > 0 })
+                record.Endpoint = source.Endpoint;
+        });
+        if (!updated.Record.Equals(tenant.Record))
+            auth.SaveTenant(updated);
+        var users = definition.Users.Select(user => AuthUser.FromMessage(user.User, 0)).ToList();
+        foreach (var user in users)
+            Join(user, tenant.Role);
+        var others = auth.View.HoldersOf(tenant.Role).Select(user => user.Name).Except(users.Select(user => user.Name));
+        foreach (var name in isMirror ? others.Order(AuthView.NameOrder).ToList() : [])
+            auth.RevokeRole(name, tenant.Role);
+        return StoreError.None;
+    }
+
+    void Join(AuthUser user, string role)
+    {
+        if (
+            auth.View.Users.GetValueOrDefault(user.Name) is { } known
+            && (known.NoPassword != user.NoPassword || !known.PasswordHash.Span.SequenceEqual(user.PasswordHash.Span))
+        )
+            auth.DeleteUser(user.Name);
+        auth.AddUser(user.Name, user.PasswordHash, user.NoPassword);
+        auth.GrantRole(user.Name, role);
+    }
+}
