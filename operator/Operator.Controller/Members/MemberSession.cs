@@ -2,6 +2,7 @@ using Grpc.Core;
 using Operator.Controller.Errors;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 
 namespace Operator.Controller.Members;
@@ -27,6 +28,7 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
     public Auth.AuthClient Auth => new(channel());
     public Backup.BackupClient Backup => new(channel());
     public TenantService.TenantServiceClient Tenants => new(channel());
+    public ReplicationService.ReplicationServiceClient Replication => new(channel());
 
     /// <summary>The options for a call that the member serves from memory.</summary>
     public CallOptions ShortTimeout => Options(TimeSpan.FromSeconds(2));

@@ -27,6 +27,8 @@ sealed class TenantClient(MemberSession member)
 
     public UserClient Users => new(member);
 
+    public ReplicationClient Replication => new(member);
+
     /// <summary>Returns the tenant or an error. Both are <c>null</c> if the tenant does not exist.</summary>
     public Task<(TenantRecord? Tenant, MemberError? Error)> GetAsync(string name) =>
         member.TryAsync<(TenantRecord?, MemberError?)>(

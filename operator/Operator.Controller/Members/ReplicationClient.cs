@@ -1,0 +1,128 @@
+using Operator.Controller.Errors;
+using Operator.Core.Model;
+using Operator.Core.Replication;
+using Store.Protocol.Replication;
+
+namespace Operator.Controller.Members;
+
+/// <summary>
+/// Manages a cluster's replication links through one member. An empty tenant name selects the whole cluster. The calls
+/// only record a request, so the caller observes the outcome with <see cref="StatusAsync"/>.
+/// </summary>
+sealed class ReplicationClient(MemberSession member)
+{
+    /// <summary>Long enough for the member to give up on an unreachable source and report the cause.</summary>
+    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns either the state or an error.</summary>
+    public Task<(ReplicationState? State, MemberError? Error)> StatusAsync() =>
+        member.TryAsync<(ReplicationState?, MemberError?)>(
+            async () => (Read(await member.Replication.StatusAsync(new(), member.ShortTimeout)), null),
+            error => (null, error)
+        );
+
+    /// <summary>Creates a link, or replaces its source and credentials.</summary>
+    public Task<ReconcileError?> FollowAsync(string tenant, Source source, bool dryRun = false)
+    {
+        var request = new FollowRequest
+        {
+            Tenant = tenant,
+            Source = source,
+            DryRun = dryRun,
+        };
+        return member.ChangeAsync(async () =>
+            await member.Replication.FollowAsync(request, member.Options(ProbeTimeout))
+        );
+    }
+
+    public Task<ReconcileError?> PromoteAsync(string tenant, bool force = false) =>
+        member.ChangeAsync(async () =>
+            await member.Replication.PromoteAsync(
+                new() { Tenant = tenant, Force = force },
+                member.Options(ProbeTimeout)
+            )
+        );
+
+    public Task<ReconcileError?> CancelAsync(string tenant, bool remove, bool force = false)
+    {
+        var request = new CancelRequest
+        {
+            Tenant = tenant,
+            Remove = remove,
+            Force = force,
+        };
+        return member.ChangeAsync(async () => await member.Replication.CancelAsync(request, member.LongTimeout));
+    }
+
+    /// <summary>Discards the cluster's data, provided that it is still at <paramref name="revision"/>.</summary>
+    public Task<ReconcileError?> RejoinAsync(long revision) =>
+        member.ChangeAsync(async () =>
+            await member.Replication.RejoinAsync(new() { Revision = revision }, member.Options(ProbeTimeout))
+        );
+
+    static ReplicationState Read(ReplicationStatus status) =>
+        new(Read(status.Role))
+        {
+            Revision = Math.Max(0, status.Header.Revision),
+            Promotions = [.. status.Epochs.Where(epoch => epoch.Number > 0).Select(Read)],
+            Link = status.Cluster is { } link ? Read(link) : null,
+            Tenants = [.. status.Tenants.Select(Read)],
+            IsSuperseded = status.IsSuperseded,
+            DivergedAfter = status.DivergedAfter > 0 ? status.DivergedAfter : null,
+        };
+
+    static Promotion Read(Epoch epoch) =>
+        new(
+            checked((long)epoch.Number),
+            Math.Max(0, epoch.StartRevision),
+            Time(epoch.StartRevisionTimeMs),
+            Time(epoch.PromotedTimeMs),
+            epoch.Forced
+        );
+
+    static LinkState Read(LinkStatus status)
+    {
+        var (link, progress) = (status.Link, status.Progress ?? new());
+        return new(Convert<LinkPhase>(link.Stage))
+        {
+            Tenant = status.Tenant,
+            Id = link.Id,
+            SourceUrls = [.. link.Source?.Urls ?? []],
+            Goal = Convert<LinkGoal>(link.Intent),
+            Attempt = link.Attempt,
+            IsFencing = link.IsFencing,
+            WasPromoted = link.WasPromoted,
+            Revision = Math.Max(0, progress.Revision),
+            RevisionTime = Time(progress.RevisionTimeMs),
+            SourceRevision = Math.Max(0, progress.SourceRevision),
+            SourceRole = Read(progress.SourceRole),
+            Lag = TimeSpan.FromMilliseconds(Math.Max(0, status.LagMs)),
+            CopiedBytes = Math.Max(0, progress.CopiedBytes),
+            TotalBytes = Math.Max(0, progress.TotalBytes),
+            Problem = Read(progress.Problem),
+            SwitchoverFailure = Read(link.SwitchoverFailure),
+        };
+    }
+
+    /// <summary>A newer store may report a reason that this operator does not know.</summary>
+    static LinkProblem? Read(Problem? problem) =>
+        problem is null
+            ? null
+            : new(
+                Enum.IsDefined(problem.Reason) ? Convert<LinkProblemKind>(problem.Reason) : LinkProblemKind.Failed,
+                BoundedText.Truncate(problem.Message)
+            );
+
+    static StoreRole Read(ClusterRole role) => Convert<StoreRole>(role);
+
+    /// <summary>Converts by name, and throws for a value that has no counterpart.</summary>
+    static T Convert<T>(Enum value)
+        where T : struct, Enum =>
+        Enum.TryParse<T>(value.ToString(), out var converted) && Enum.IsDefined(converted)
+            ? converted
+            : throw new InvalidDataException($"unknown {value.GetType().Name} {value}");
+
+    /// <summary>Rounds down to seconds, which is the precision of a status.</summary>
+    static DateTime? Time(long milliseconds) =>
+        milliseconds > 0 ? DateTime.UnixEpoch.AddSeconds(milliseconds / 1000) : null;
+}

@@ -1,0 +1,107 @@
+namespace Operator.Core.Replication;
+
+/// <summary>A cluster's role and links, as one of its members reported them. See replication.proto.</summary>
+public sealed record ReplicationState(StoreRole Role)
+{
+    public long Revision { get; init; }
+
+    /// <summary>The promotions that the cluster's data has been through, oldest first.</summary>
+    public IReadOnlyList<Promotion> Promotions { get; init; } = [];
+
+    /// <summary>The link of the whole cluster, or <c>null</c> if it has none.</summary>
+    public LinkState? Link { get; init; }
+
+    /// <summary>The links of the tenants that are moving to this cluster.</summary>
+    public IReadOnlyList<LinkState> Tenants { get; init; } = [];
+
+    /// <summary>Whether a fenced cluster knows that another cluster has been promoted.</summary>
+    public bool IsSuperseded { get; init; }
+
+    /// <summary>The last revision in common with the promoted cluster, if this cluster has later ones.</summary>
+    public long? DivergedAfter { get; init; }
+
+    /// <summary>The number of promotions.</summary>
+    public long Epoch => Promotions.Count > 0 ? Promotions[^1].Epoch : 0;
+}
+
+public enum StoreRole
+{
+    Primary,
+    Standby,
+    Fenced,
+}
+
+/// <summary>The start of an epoch.</summary>
+/// <param name="Revision">The last revision that was replicated from the previous primary.</param>
+public sealed record Promotion(long Epoch, long Revision, DateTime? RevisionTime, DateTime? Time, bool IsFailover);
+
+/// <summary>A link through which a cluster or a tenant follows its source.</summary>
+public sealed record LinkState(LinkPhase Phase)
+{
+    /// <summary>The name of the tenant, or an empty string for the whole cluster.</summary>
+    public string Tenant { get; init; } = "";
+
+    /// <summary>Identifies the link. It does not change with the source.</summary>
+    public ulong Id { get; init; }
+
+    public IReadOnlyList<string> SourceUrls { get; init; } = [];
+    public LinkGoal Goal { get; init; }
+
+    /// <summary>Identifies the latest request for a switchover. It is 0 if there has been none.</summary>
+    public ulong Attempt { get; init; }
+
+    /// <summary>Whether the source may have been fenced for a switchover.</summary>
+    public bool IsFencing { get; init; }
+
+    /// <summary>Whether the cluster became the primary through this link.</summary>
+    public bool WasPromoted { get; init; }
+
+    /// <summary>The last replicated revision of the source.</summary>
+    public long Revision { get; init; }
+
+    public DateTime? RevisionTime { get; init; }
+
+    /// <summary>The source's revision at the last contact, or 0 if there has been no contact.</summary>
+    public long SourceRevision { get; init; }
+
+    public StoreRole SourceRole { get; init; }
+    public TimeSpan Lag { get; init; }
+    public long CopiedBytes { get; init; }
+
+    /// <summary>The estimated size of the copy.</summary>
+    public long TotalBytes { get; init; }
+
+    public LinkProblem? Problem { get; init; }
+
+    /// <summary>Why the store canceled the latest switchover.</summary>
+    public LinkProblem? SwitchoverFailure { get; init; }
+}
+
+public enum LinkPhase
+{
+    Monitoring,
+    Copying,
+    Following,
+}
+
+public enum LinkGoal
+{
+    Follow,
+    SwitchOver,
+    CancelSwitchover,
+    CancelMove,
+}
+
+public sealed record LinkProblem(LinkProblemKind Kind, string Message);
+
+public enum LinkProblemKind
+{
+    Failed,
+    SourceUnreachable,
+    OtherIdentity,
+    Diverged,
+    SourceNotReady,
+    InsufficientQuota,
+    AccessDenied,
+    HashMismatch,
+}
