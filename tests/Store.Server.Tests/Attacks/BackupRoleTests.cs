@@ -10,6 +10,7 @@ using Store.Protocol.V3lockpb;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
+using Links = Store.Protocol.Replication;
 
 namespace Store.Server.Tests;
 
@@ -70,6 +71,18 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.tenant.TenantService/Restore", new TenantRestoreRequest { To = new() { Revision = 1 } }, false),
         ("storecluster.tenant.TenantService/Export", new TenantExportRequest(), false),
         ("storecluster.tenant.TenantService/Import", new TenantImportRequest(), false),
+        ("storecluster.replication.ReplicationService/Status", new Links.ReplicationStatusRequest(), false),
+        ("storecluster.replication.ReplicationService/Follow", new Links.FollowRequest(), false),
+        ("storecluster.replication.ReplicationService/Promote", new Links.PromoteRequest(), false),
+        ("storecluster.replication.ReplicationService/Cancel", new Links.CancelRequest(), false),
+        ("storecluster.replication.ReplicationService/Rejoin", new Links.RejoinRequest(), false),
+        ("storecluster.replication.ReplicationService/LostWrites", new Links.LostWritesRequest(), false),
+        ("storecluster.replication.ReplicationSource/Describe", new Links.DescribeRequest(), false),
+        ("storecluster.replication.ReplicationSource/Copy", new Links.CopyRequest(), false),
+        ("storecluster.replication.ReplicationSource/Pull", new Links.PullRequest(), false),
+        ("storecluster.replication.ReplicationSource/Digest", new Links.DigestRequest(), false),
+        ("storecluster.replication.ReplicationSource/Fence", new Links.FenceRequest(), false),
+        ("storecluster.replication.ReplicationSource/Unfence", new Links.UnfenceRequest(), false),
         ("etcdserverpb.KV/Range", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/RangeStream", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/Put", new PutRequest { Key = Text("a") }, false),

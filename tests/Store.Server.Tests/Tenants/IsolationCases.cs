@@ -135,6 +135,8 @@ static class IsolationCases
         .. Names("Auth", "RoleGrantPermission RoleRevokePermission"),
         .. Names("Backup", "Copy Cluster ServeQueries"),
         .. Names("TenantService", "Create Update Get List Delete Configure Restore Export Import"),
+        .. Names("ReplicationService", "Status Follow Promote Cancel Rejoin LostWrites"),
+        .. Names("ReplicationSource", "Describe Copy Pull Digest Fence Unfence"),
     ];
 
     /// <summary>Returns a valid request for a denied RPC, which names the victim in every string field.</summary>

@@ -1,0 +1,104 @@
+using Google.Protobuf;
+using Grpc.Core;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
+using Xunit;
+using static Store.Protocol.Replication.ReplicationService;
+
+namespace Store.Server.Tests;
+
+/// <summary>Two independent clusters with authentication, and the calls that the replication tests share.</summary>
+sealed record Sites(TenantCluster A, TenantCluster B) : IAsyncDisposable
+{
+    public static readonly ByteString All = ByteString.CopyFrom(0);
+
+    public static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public static CallOptions Options => new(deadline: DateTime.UtcNow.AddMinutes(2), cancellationToken: Token);
+
+    public ReplicationServiceClient LinksOfA => new(A.Root.Invoker);
+
+    public ReplicationServiceClient LinksOfB => new(B.Root.Invoker);
+
+    public static async Task<Sites> StartAsync(string[]? a = null, string[]? b = null, int sizeOfB = 1, bool tls = true)
+    {
+        var started = await Task.WhenAll(
+            TenantCluster.StartAsync(1, tls, Token, a ?? []),
+            TenantCluster.StartAsync(sizeOfB, tls, Token, b ?? [])
+        );
+        return new(started[0], started[1]);
+    }
+
+    /// <summary>Makes B follow A, and waits until it has a revision.</summary>
+    public async Task FollowAsync(long revision, string tenant = "")
+    {
+        await LinksOfB.FollowAsync(new() { Tenant = tenant, Source = A.AsSource(tenant) }, Options);
+        await LinksOfB.UntilFollowingAsync(revision, Token);
+    }
+
+    public static async Task<List<KeyValue>> ListAsync(UserClient client) =>
+        [
+            .. (
+                await client.Kv.RangeAsync(
+                    new()
+                    {
+                        Key = All,
+                        RangeEnd = All,
+                        Serializable = true,
+                    },
+                    Options
+                )
+            ).Kvs,
+        ];
+
+    public static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+        UserClient client,
+        long from
+    )
+    {
+        var call = client.Watch.Watch(Options);
+        await call.RequestStream.WriteAsync(
+            new()
+            {
+                CreateRequest = new()
+                {
+                    Key = All,
+                    RangeEnd = All,
+                    StartRevision = from,
+                },
+            },
+            Token
+        );
+        Assert.True((await NextAsync(call)).Created);
+        return call;
+    }
+
+    public static async Task<WatchResponse> NextAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call)
+    {
+        Assert.True(await call.ResponseStream.MoveNext(Token));
+        return call.ResponseStream.Current;
+    }
+
+    /// <summary>Asserts that a call fails with a status code, and returns the message.</summary>
+    public static async Task<string> RejectedAsync(StatusCode code, Func<Task> call)
+    {
+        var failure = await Assert.ThrowsAsync<RpcException>(call);
+        Assert.True(code == failure.StatusCode, $"{failure.Status}");
+        return failure.Status.Detail;
+    }
+
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        timeout.CancelAfter(TimeSpan.FromMinutes(2));
+        while (!await condition())
+            await Task.Delay(20, timeout.Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await A.DisposeAsync();
+        await B.DisposeAsync();
+    }
+}
