@@ -197,7 +197,9 @@ sealed partial class ReplicationRunner
     {
         if (link.Link.Stage == LinkStage.Copying && table.View.Record.Epochs.Count == 0)
             return StoreError.None;
-        if (rejoin.Revision != store.Revision || link.Link.Intent != LinkIntent.Follow)
+        // The revision of a healthy standby advances constantly, but only with data that its source also has.
+        var isHealthy = link is { Link.Stage: LinkStage.Following, Progress.Problem: null };
+        if ((rejoin.Revision != store.Revision && !isHealthy) || link.Link.Intent != LinkIntent.Follow)
             return StoreError.LinkChanged;
         table.Change(record => record.Epochs.Clear());
         var copying = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Copying, false));
