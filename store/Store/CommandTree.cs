@@ -11,6 +11,7 @@ using Store.Commands.Salvage;
 using Store.Commands.Snapshots;
 using Store.Config;
 using Store.History.Cli;
+using Store.History.Cli.Standby;
 using Store.History.Cli.Tenants;
 using Store.Node.Versioning;
 
@@ -31,6 +32,9 @@ static class CommandTree
         ["undelete"] = "restore",
         ["backup"] = "agent",
         ["repair"] = "salvage",
+        ["promote"] = "standby promote",
+        ["switchover"] = "standby promote",
+        ["failover"] = "standby promote",
     };
 
     static readonly string[] EtcdctlCommands = (
@@ -49,6 +53,7 @@ static class CommandTree
             AgentCommand.Create(),
             .. HistoryCommands.Create(),
             TenantCommands.Create(),
+            StandbyCommands.Create(),
             DebugCommand.Create(),
             InspectCommand.Create(),
             MigrateCommand.Create(),

@@ -55,6 +55,9 @@ static class ChangeFormat
     public static string Key(ByteString key) =>
         Text(key) is { } text && KeySelection.ParseKey(text) == key ? text : "0x" + Convert.ToHexString(key.Span);
 
+    /// <summary>Formats an excerpt of a text value, or the size of a binary value.</summary>
+    public static string Value(ByteString value) => AppendValue(new(), value, Text(value), start: 0).ToString();
+
     static StringBuilder AppendLine(StringBuilder line, Change change, int keyWidth, string time)
     {
         AppendKey(line, change, keyWidth);

@@ -84,6 +84,16 @@ public abstract record Invocation(ParseResult Parsed, HistoryConnection Connecti
         Out.WriteLine(Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
     }
 
+    /// <summary>Prints the outcome of a command as text, or its response as JSON, and returns the exit code.</summary>
+    public int Report(IMessage response, params IEnumerable<string> lines)
+    {
+        if (IsJson)
+            WriteJson(response);
+        else
+            Out.WriteLine(string.Join(Environment.NewLine, lines));
+        return 0;
+    }
+
     /// <summary>Prints each message as JSON and returns the exit code.</summary>
     public async Task<int> WriteJsonAsync(IAsyncEnumerable<IMessage> messages)
     {

@@ -11,6 +11,10 @@ static class ConnectionErrors
 {
     static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns the gRPC status code of a failed call, or <c>null</c> for any other exception.</summary>
+    public static StatusCode? CodeOf(Exception exception) =>
+        (exception as RpcException ?? exception.InnerException as RpcException)?.StatusCode;
+
     public static async Task<string> DescribeAsync(Exception exception, ParseResult parsed) =>
         (exception as RpcException ?? exception.InnerException as RpcException) switch
         {
@@ -24,8 +28,8 @@ static class ConnectionErrors
                 "permission denied: the user lacks read or write permission for some keys in this range; specify a"
                     + " smaller range",
             { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "timed out"),
-            ({ Status.DebugException: not null } or { StatusCode: StatusCode.Unavailable }) and var failure =>
-                await DescribeFailureAsync(failure.Status, parsed),
+            // Without a local cause, the status is the member's own, such as that of a standby that rejects a write.
+            { Status.DebugException: not null } failure => await DescribeFailureAsync(failure.Status, parsed),
             { } rejected => rejected.Status.Detail,
             null => exception.Message,
         };

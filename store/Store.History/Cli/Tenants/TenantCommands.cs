@@ -29,6 +29,8 @@ public static class TenantCommands
             TenantRestoreCommand.Create(),
             TenantExportCommand.Create(),
             TenantImportCommand.Create(),
+            TenantMoveCommand.Create(),
+            TenantUnfenceCommand.Create(),
             TenantConfigureCommand.Create(),
         };
 
@@ -63,7 +65,7 @@ public static class TenantCommands
     }
 
     static async Task<string> DescribeAsync(Exception exception, ParseResult parsed) =>
-        TenantInvocation.CodeOf(exception) switch
+        ConnectionErrors.CodeOf(exception) switch
         {
             StatusCode.Unimplemented => "the endpoint does not support tenants; it appears to be an etcd server",
             StatusCode.PermissionDenied => "permission denied: managing tenants requires the root role",

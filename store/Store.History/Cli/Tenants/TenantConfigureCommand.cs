@@ -45,7 +45,7 @@ static class TenantConfigureCommand
         if (run.IsJson)
             run.WriteJson(new TenantConfigureResponse { Header = list.Header, Settings = list.Settings });
         else
-            TenantFormat.WriteTable(
+            Table.Write(
                 run.Out,
                 [
                     ["Role tenants:", list.Settings.RoleTenants ? "enabled" : "disabled"],

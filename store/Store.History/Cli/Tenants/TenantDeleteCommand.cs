@@ -21,9 +21,14 @@ static class TenantDeleteCommand
     {
         var tenant = (await run.GetAsync()).Tenant;
         var isConfirmed = run.Has(RestoreWorkflow.Yes);
+        if (tenant.State != TenantState.Moved)
+            await run.RejectIfMovingAsync(tenant);
         await run.WarnIfManagedAsync(tenant);
         if (!isConfirmed && tenant is { Keys: > 0, State: not TenantState.Deleting })
         {
+            // The source cannot know whether the switchover has completed, and the target can still cancel it.
+            if (tenant.State == TenantState.Moved)
+                await run.Out.WriteLineAsync("The tenant has moved. Check that it is active in the other cluster.");
             isConfirmed = run.Confirm(
                 $"Tenant {TenantFormat.Name(tenant)} has {tenant.Keys} {(tenant.Keys == 1 ? "key" : "keys")}"
                     + $" ({ByteSize.FormatBinary(tenant.UsedBytes)}). Delete the tenant and its data?"

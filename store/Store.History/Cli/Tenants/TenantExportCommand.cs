@@ -31,6 +31,7 @@ static class TenantExportCommand
     {
         var path = run.Parsed.GetRequiredValue(Destination);
         var response = await run.GetAsync();
+        await run.RejectIfMovingAsync(response.Tenant);
         // The file appears only after it has been verified, so an interrupted export never replaces a good one.
         var partial = path + ".part";
         try

@@ -50,13 +50,6 @@ static class TenantFormat
             ];
     }
 
-    public static void WriteTable(TextWriter output, IReadOnlyList<string[]> rows)
-    {
-        var widths = rows[0].Select((_, column) => rows.Max(row => row[column].Length)).ToList();
-        foreach (var row in rows)
-            output.WriteLine(string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
-    }
-
     /// <summary>Quotes a name that would look like a list. A certificate's common name can contain commas.</summary>
     static string User(string name) =>
         name.AsSpan().ContainsAny(',', '"') ? $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : name;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Store.Agent;
+using Store.History.Connections;
 using Store.Protocol;
 using Store.Protocol.Tenants;
 using Store.State;
@@ -19,7 +20,8 @@ static class TenantImportCommand
 
         A tenant that does not exist is created with the default limits. To choose its limits, create it first.
         The tenant is unavailable until the import has ended. If the import is interrupted, run the command again.
-        Keys get new revisions, and leases start with their full TTL. History, users and roles are not imported.
+        Keys get revisions above the snapshot's, and leases start with their full TTL.
+        History, users and roles are not imported.
         A role tenant receives only the keys under its prefix.
         """;
 
@@ -47,7 +49,8 @@ static class TenantImportCommand
     {
         var path = run.Parsed.GetRequiredValue(Snapshot);
         using var archive = SnapshotArchive.Open(path, run.Has(SkipHashCheck) ? HashCheck.Skipped : HashCheck.Required);
-        var existing = await FindAsync(run);
+        var existing = await run.FindAsync();
+        await run.RejectIfMovingAsync(existing);
         if (existing is { Keys: > 0, State: TenantState.Active } && !run.Has(Replace))
             throw new ConfigurationException(
                 $"tenant {TenantFormat.Name(existing)} is not empty (keys: {existing.Keys}); add {Replace.Name} to"
@@ -69,18 +72,6 @@ static class TenantImportCommand
                 $"the import was interrupted ({e.Message}); the tenant may be unavailable until you run the command"
                     + $" again"
             );
-        }
-    }
-
-    static async Task<TenantInfo?> FindAsync(TenantInvocation run)
-    {
-        try
-        {
-            return (await run.GetAsync()).Tenant;
-        }
-        catch (BackupException e) when (TenantInvocation.CodeOf(e) == StatusCode.NotFound)
-        {
-            return null;
         }
     }
 
@@ -113,7 +104,7 @@ static class TenantImportCommand
         {
             await upload.CheckAsync();
         }
-        catch (BackupException e) when (TenantInvocation.CodeOf(e) == StatusCode.ResourceExhausted)
+        catch (BackupException e) when (ConnectionErrors.CodeOf(e) == StatusCode.ResourceExhausted)
         {
             await run.CallAsync((tenants, options) => tenants.DeleteAsync(new() { Name = run.Name }, options));
             await run.WaitAsync(tenant => tenant.State != TenantState.Deleting);
@@ -134,11 +125,5 @@ static class TenantImportCommand
             );
         if (content.SkippedKeys > 0)
             await run.Error.WriteLineAsync($"warning: keys skipped outside the tenant's prefix: {content.SkippedKeys}");
-        // The revision is not raised, because backups and retention by revision count assume that it has no gaps.
-        if (content.Revision > tenant.Operation.StartRevision)
-            await run.Error.WriteLineAsync(
-                $"warning: the snapshot's revision ({content.Revision}) is higher than this cluster's was, so revisions"
-                    + $" go backwards; restart all clients of the source, including controllers and kubelets"
-            );
     }
 }

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Grpc.Core;
 using Store.Agent;
+using Store.History.Cli.Links;
 using Store.History.Connections;
 using Store.Protocol;
+using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 
 namespace Store.History.Cli.Tenants;
@@ -18,12 +20,8 @@ sealed record TenantInvocation(ParseResult Parsed, HistoryConnection Connection)
 
     public string Name => Parsed.GetRequiredValue(TenantCommands.Name);
 
-    /// <summary>Returns the gRPC status code of a failed call, or <c>null</c> for any other exception.</summary>
-    public static StatusCode? CodeOf(Exception exception) =>
-        (exception as RpcException ?? exception.InnerException as RpcException)?.StatusCode;
-
     /// <summary>Calls a unary method of the tenant service.</summary>
-    /// <exception cref="BackupException">The call failed. See <see cref="CodeOf"/>.</exception>
+    /// <exception cref="BackupException">The call failed. See <see cref="ConnectionErrors.CodeOf"/>.</exception>
     public Task<T> CallAsync<T>(
         Func<TenantService.TenantServiceClient, CallOptions, AsyncUnaryCall<T>> call,
         TimeSpan? timeout = null
@@ -37,6 +35,42 @@ sealed record TenantInvocation(ParseResult Parsed, HistoryConnection Connection)
     public Task<TenantResponse> GetAsync() =>
         CallAsync((tenants, options) => tenants.GetAsync(new() { Name = Name }, options));
 
+    /// <summary>Returns the tenant, or <c>null</c> if it does not exist.</summary>
+    public async Task<TenantInfo?> FindAsync()
+    {
+        try
+        {
+            return (await GetAsync()).Tenant;
+        }
+        catch (BackupException e) when (ConnectionErrors.CodeOf(e) == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Returns the link of a tenant that is moving to this cluster. After a failover, a tenant in that state has none.
+    /// </summary>
+    public async Task<LinkStatus?> FindMoveAsync(TenantInfo? tenant)
+    {
+        var links = new LinkClient(this, Name);
+        return tenant?.State == TenantState.Receiving ? links.LinkIn(await links.StatusAsync()) : null;
+    }
+
+    /// <summary>Names the remedy if a move prevents an operation, which the member's error cannot do.</summary>
+    public async Task RejectIfMovingAsync(TenantInfo? tenant)
+    {
+        var name = ControlCharacters.Escape(Name);
+        if (tenant?.State == TenantState.Moved)
+            throw new ConfigurationException(
+                $"tenant {name} has moved to another cluster; run the command there, or see 'store tenant unfence --help'"
+            );
+        if (await FindMoveAsync(tenant) is not null)
+            throw new ConfigurationException(
+                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --switch or --cancel"
+            );
+    }
+
     /// <summary>Polls the tenant until an operation is done. Returns <c>null</c> if the tenant is gone.</summary>
     public async Task<TenantInfo?> WaitAsync(Func<TenantInfo, bool> isDone)
     {
@@ -48,12 +82,12 @@ sealed record TenantInvocation(ParseResult Parsed, HistoryConnection Connection)
                     return tenant;
                 lastResponse = DateTime.UtcNow;
             }
-            catch (BackupException exception) when (CodeOf(exception) == StatusCode.NotFound)
+            catch (BackupException exception) when (ConnectionErrors.CodeOf(exception) == StatusCode.NotFound)
             {
                 return null;
             }
             catch (BackupException exception)
-                when (CodeOf(exception) is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+                when (ConnectionErrors.CodeOf(exception) is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
             {
                 if (DateTime.UtcNow - lastResponse > MaxOutage)
                     throw new ConfigurationException(

@@ -24,7 +24,7 @@ static class TenantListCommand
             await run.Out.WriteLineAsync("No tenants. To create one, run: store tenant create NAME");
         else
         {
-            TenantFormat.WriteTable(run.Out, [Header, .. list.Tenants.Select(Row)]);
+            Table.Write(run.Out, [Header, .. list.Tenants.Select(Row)]);
             await run.Out.WriteLineAsync("\n" + TenantFormat.Commitment(list));
         }
         return 0;

@@ -50,6 +50,7 @@ static class TenantRestoreCommand
         };
         if (run.IsJson && request.DryRun && !run.Has(DryRun))
             throw new ConfigurationException("-o json requires --yes or --dry-run");
+        await run.RejectIfMovingAsync((await run.GetAsync()).Tenant);
         var response = await SendAsync(run, request);
         if (!run.IsJson)
             await run.Out.WriteLineAsync(Describe(response.Plan, response.Tenant, request.DryRun));

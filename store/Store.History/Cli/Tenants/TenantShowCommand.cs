@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Store.History.Cli.Links;
 using Store.History.KubernetesRestore;
 using Store.Protocol;
+using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Telemetry.Logging;
 
@@ -21,7 +23,10 @@ static class TenantShowCommand
         if (run.IsJson)
             run.WriteJson(response);
         else
-            TenantFormat.WriteTable(run.Out, [.. Rows(response.Tenant).Where(row => row[1].Length > 0)]);
+            Table.WriteFields(
+                run.Out,
+                [.. Rows(response.Tenant), .. MoveRows(response.Tenant, await run.FindMoveAsync(response.Tenant))]
+            );
         return 0;
     }
 
@@ -47,18 +52,31 @@ static class TenantShowCommand
             ["Failure:", ControlCharacters.Escape(tenant.Operation?.Failure ?? "")],
         ];
 
+    static string[][] MoveRows(TenantInfo tenant, LinkStatus? move) =>
+        move is not null ? LinkFormat.Fields(move)
+        : tenant.State == TenantState.Receiving
+            ?
+            [
+                ["Link:", "none; this cluster is a standby, or a promotion has interrupted the move"],
+            ]
+        : [];
+
     static string Describe(TenantOperation operation)
     {
         var kind = operation.State switch
         {
             TenantState.Restoring => $"restore to revision {operation.To?.Revision}",
             TenantState.Importing => "import",
+            TenantState.Receiving => "move to this cluster",
+            TenantState.Moved => "move to another cluster",
             _ => "deletion",
         };
         var progress =
             operation.EndRevision > 0
                 ? $"ended at revision {operation.EndRevision}"
                 : $"started at revision {operation.StartRevision}";
-        return $"{kind}, {progress}, keys changed: {operation.ChangedKeys}";
+        return operation.State is TenantState.Receiving or TenantState.Moved
+            ? $"{kind}, {progress}"
+            : $"{kind}, {progress}, keys changed: {operation.ChangedKeys}";
     }
 }

@@ -28,11 +28,16 @@ const isFenced = ({ state = 'ACTIVE' }) => state !== 'ACTIVE';
 /** Sorts the tenants that need attention first. */
 const byUrgency = (a, b) => isFenced(b) - isFenced(a) || fullness(b) - fullness(a);
 
+/** A tenant in one of these states is not down, because another cluster serves it. */
+const MOVES = { RECEIVING: 'moving to this cluster', MOVED: 'served by another cluster' };
+
 function State({ tenant }) {
   const { state = 'ACTIVE', operation } = tenant;
+  const level = state in MOVES ? 'warning' : isFenced(tenant) ? 'critical' : 'ok';
+  const detail = MOVES[state] ?? (isFenced(tenant) && `${plural(operation.changed_keys, 'key')} so far`);
   return html`
-    <${Badge} level=${isFenced(tenant) ? 'critical' : 'ok'}>${state.toLowerCase()}<//>
-    ${isFenced(tenant) && html`<div><small>${plural(operation.changed_keys, 'key')} so far</small></div>`}
+    <${Badge} level=${level}>${state.toLowerCase()}<//>
+    ${detail && html`<div><small>${detail}</small></div>`}
     ${operation?.failure && html`<div><small class="bad">Last operation failed: ${operation.failure}</small></div>`}`;
 }
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Store.History.Cli.Tenants;
+namespace Store.History.Cli;
 
 /// <summary>Prints the progress of a long operation every few seconds. A short operation prints nothing.</summary>
 sealed class ProgressPrinter(TextWriter output)

@@ -1,0 +1,68 @@
+using System.CommandLine;
+using Grpc.Core;
+using Store.Agent;
+using Store.History.Connections;
+using Store.Protocol;
+
+namespace Store.History.Cli.Standby;
+
+/// <summary>Defines <c>store standby</c>, along with the options and setup that its subcommands share.</summary>
+public static class StandbyCommands
+{
+    const string Description = """
+        Manage a standby cluster: follow a primary, switch over, fail over and fail back.
+
+        A standby replicates all keys, leases, users and tenants of its primary asynchronously. Each command acts on the
+        cluster in --endpoints. With authentication enabled, the commands require the root role.
+        """;
+
+    public static Command Create() =>
+        new("standby", Description)
+        {
+            StatusCommand.Create(),
+            FollowCommand.Create(),
+            PromoteCommand.Create(),
+            CancelCommand.Create(),
+            LostWritesCommand.Create(),
+            RejoinCommand.Create(),
+            DetachCommand.Create(),
+        };
+
+    /// <summary>
+    /// Adds <paramref name="options"/> and the shared options to a command, and sets an action that connects to a
+    /// member and calls <paramref name="run"/>.
+    /// </summary>
+    internal static Command WithStandbyAction(
+        this Command command,
+        Func<StandbyInvocation, Task<int>> run,
+        params IEnumerable<Option> options
+    )
+    {
+        foreach (var option in options.Append(HistoryCommands.Format).Concat(ConnectionOptions.All))
+            command.Add(option);
+        command.SetAction(async parsed =>
+        {
+            try
+            {
+                using var connection = await HistoryConnection.OpenAsync(parsed);
+                var invocation = new StandbyInvocation(parsed, connection);
+                // Reject an invalid format before anything is changed.
+                _ = invocation.IsJson;
+                return await run(invocation);
+            }
+            catch (Exception exception) when (exception is BackupException or RpcException)
+            {
+                throw new ConfigurationException(await DescribeAsync(exception, parsed));
+            }
+        });
+        return command;
+    }
+
+    static async Task<string> DescribeAsync(Exception exception, ParseResult parsed) =>
+        ConnectionErrors.CodeOf(exception) switch
+        {
+            StatusCode.Unimplemented => "the endpoint does not support replication; it appears to be an etcd server",
+            StatusCode.PermissionDenied => "permission denied: managing replication requires the root role",
+            _ => await ConnectionErrors.DescribeAsync(exception, parsed),
+        };
+}
