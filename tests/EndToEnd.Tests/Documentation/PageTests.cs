@@ -73,6 +73,6 @@ public sealed partial class PageTests
     [GeneratedRegex(@"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", RegexOptions.Multiline)]
     private static partial Regex Command();
 
-    [GeneratedRegex(@"^(curl|etcdctl (--endpoints \S+ )?endpoint)")]
+    [GeneratedRegex(@"^(curl|store standby status|etcdctl (--endpoints \S+ )?endpoint)")]
     private static partial Regex ReadOnlyCommand();
 }
