@@ -25,6 +25,9 @@ sealed class TcpProxy : IAsyncDisposable
         accepting = AcceptAsync();
     }
 
+    /// <summary>The latency that is added in each direction. It does not limit the throughput.</summary>
+    public TimeSpan Delay { get; set; }
+
     /// <summary>Closes all current and future connections whose first bytes contain <paramref name="text"/>.</summary>
     public void Partition(string text = "")
     {
@@ -95,8 +98,8 @@ sealed class TcpProxy : IAsyncDisposable
             }
             await connection.Upstream.ConnectAsync(IPAddress.Loopback, target);
             await Task.WhenAny(
-                connection.CopyAsync(downstream, connection.Upstream),
-                connection.CopyAsync(connection.Upstream, downstream)
+                connection.CopyAsync(downstream, connection.Upstream, () => Delay),
+                connection.CopyAsync(connection.Upstream, downstream, () => Delay)
             );
         }
         catch (Exception e)
@@ -119,12 +122,23 @@ sealed class TcpProxy : IAsyncDisposable
         public volatile bool IsSilent;
         public string FirstBytes = "";
 
-        public async Task CopyAsync(TcpClient from, TcpClient to)
+        public async Task CopyAsync(TcpClient from, TcpClient to, Func<TimeSpan> delay)
         {
-            var buffer = new byte[16 << 10];
+            var (buffer, written) = (new byte[16 << 10], Task.CompletedTask);
             while (await from.GetStream().ReadAsync(buffer) is > 0 and var count)
+            {
                 if (!IsSilent)
-                    await to.GetStream().WriteAsync(buffer.AsMemory(0, count));
+                    written = WriteAsync(to, buffer[..count], Task.WhenAll(written, Task.Delay(delay())));
+                if (delay() == TimeSpan.Zero)
+                    await written;
+            }
+            await written;
+        }
+
+        static async Task WriteAsync(TcpClient to, byte[] data, Task due)
+        {
+            await due;
+            await to.GetStream().WriteAsync(data);
         }
 
         public void Dispose()

@@ -48,7 +48,7 @@ static class LostWritesCommand
             );
         if (masked > 0 && run.IsJson)
             await run.Error.WriteLineAsync(
-                $"warning: masked Secrets: {masked}; add {HistoryCommands.Reveal.Name} to get values that can be replayed"
+                $"warning: masked Secrets: {masked}; add {HistoryCommands.Reveal.Name} to replay their values"
             );
         return 0;
     }

@@ -63,11 +63,13 @@ sealed record TenantInvocation(ParseResult Parsed, HistoryConnection Connection)
         var name = ControlCharacters.Escape(Name);
         if (tenant?.State == TenantState.Moved)
             throw new ConfigurationException(
-                $"tenant {name} has moved to another cluster; run the command there, or see 'store tenant unfence --help'"
+                $"tenant {name} has moved to another cluster; run the command there, or see 'store tenant"
+                    + $" unfence --help'"
             );
         if (await FindMoveAsync(tenant) is not null)
             throw new ConfigurationException(
-                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --switch or --cancel"
+                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --switch or"
+                    + $" --cancel"
             );
     }
 
