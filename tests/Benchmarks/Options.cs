@@ -12,8 +12,10 @@ sealed record Options
 
         Options:
           --quick               Run one short round of each workload (about 3 minutes).
-          --only A,B            Workloads to run: start, put, cas, get, range, watch, memory, idle, burst
-                                (default: all). The workload idle requires ../shared/kube.
+          --only A,B            Workloads to run: start, put, cas, get, range, watch, memory, idle, burst, standby,
+                                move (default: all). The workload idle requires ../shared/kube. The last two measure
+                                replication between clusters, which etcd does not have.
+          --move-megabytes N    Size of the tenant that the workload move moves (default: 500, or 50 with --quick).
           --members N,M         Cluster sizes (default: 3).
           --outstanding N,M     Numbers of requests in flight (default: 1,64,256).
           --targets A,B         Products to measure (default: etcd,store).
@@ -70,6 +72,8 @@ sealed record Options
         "memory",
         "idle",
         "burst",
+        "standby",
+        "move",
     ];
 
     public IReadOnlyList<string> Workloads { get; init; } = KnownWorkloads;
@@ -81,6 +85,7 @@ sealed record Options
     public TimeSpan WarmUpDuration { get; init; } = TimeSpan.FromSeconds(10);
     public TimeSpan IdleDuration { get; init; } = TimeSpan.FromSeconds(45);
     public int Rounds { get; init; } = 2;
+    public int MovedMegabytes { get; init; } = 500;
     public bool LoadAll { get; init; }
     public bool Plaintext { get; init; }
 
@@ -101,6 +106,9 @@ sealed record Options
         || (
             Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0 && Gigabytes == 0
         );
+
+    /// <summary>The selected workloads that measure replication between clusters.</summary>
+    public IEnumerable<string> ReplicationWorkloads => Workloads.Intersect(["standby", "move"]);
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -167,6 +175,7 @@ sealed record Options
                 WarmUpDuration = TimeSpan.FromSeconds(4),
                 IdleDuration = TimeSpan.FromSeconds(10),
                 Rounds = 1,
+                MovedMegabytes = 50,
             },
             "--plaintext" => this with { Plaintext = true },
             "--scale" => With("--pauses")!.With("--kubernetes")!.With("--tenants")! with
@@ -193,6 +202,7 @@ sealed record Options
             },
             "--seconds" => this with { MeasurementDuration = Seconds(value) },
             "--rounds" => this with { Rounds = int.Parse(value, CultureInfo.InvariantCulture) },
+            "--move-megabytes" => this with { MovedMegabytes = int.Parse(value, CultureInfo.InvariantCulture) },
             "--warm" => this with { WarmUpDuration = Seconds(value) },
             "--idle" => this with { IdleDuration = Seconds(value) },
             "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },

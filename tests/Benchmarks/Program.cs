@@ -37,7 +37,7 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal
 var results = new List<Measurement>();
 try
 {
-    if (options.MeasuresWorkloads)
+    if (options.MeasuresWorkloads && options.Workloads.Except(options.ReplicationWorkloads).Any())
     {
         foreach (var size in options.Members)
             await new WorkloadBenchmark(options, size, results).RunAsync(stop.Token);
@@ -46,6 +46,8 @@ try
             Console.WriteLine(Goals.Render(results, options.Plaintext));
         results.Clear();
     }
+    if (options.MeasuresWorkloads && options.ReplicationWorkloads.Any() && options.Targets.Contains(Product.Store))
+        Console.WriteLine(await new ReplicationBenchmark(options).RunAsync(stop.Token));
     if (options.Revisions > 0)
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.LargeCommandKeys > 0)

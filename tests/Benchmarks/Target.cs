@@ -51,7 +51,8 @@ sealed class Target : IAsyncDisposable
     /// Connects a load generator. The requests in flight are split evenly into connections and streams. For example, 64
     /// requests use 8 connections with 8 streams each.
     /// </summary>
-    public LoadLoop Connect(IWorkload workload, int outstanding)
+    /// <param name="perSecond">The maximum request rate, or zero for no limit.</param>
+    public LoadLoop Connect(IWorkload workload, int outstanding, double perSecond = 0)
     {
         var connections = Math.Max(1, (int)Math.Sqrt(outstanding));
         return new(
@@ -60,7 +61,10 @@ sealed class Target : IAsyncDisposable
             connections,
             outstanding / connections,
             certificates: Cluster.Certificates
-        );
+        )
+        {
+            PerSecond = perSecond,
+        };
     }
 
     /// <summary>Returns the total CPU time that all members have used so far.</summary>

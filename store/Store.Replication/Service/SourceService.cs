@@ -24,11 +24,10 @@ public sealed class SourceService(MemberIdentity identity, INode node, FlowContr
         var reader = ChangeReader.Open(pinned, request.Identity)
             ?? throw StatusMapping.ToException(StoreError.SourceChanged);
         using var batches = (await Task.Run(reader.Copy, call.Aborted)).GetEnumerator();
-        // The target applies each batch before it reads the next, and the send timeout would count that as a stall.
         while (await Task.Run(batches.MoveNext, call.Aborted))
         {
             call.Stream!.ThrowIfRevoked();
-            await call.Stream.WriteAsync(batches.Current, call.Aborted);
+            await flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(batches.Current, call.Aborted));
         }
     }
 

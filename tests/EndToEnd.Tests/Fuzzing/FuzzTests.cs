@@ -45,6 +45,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
             RpcReflection.Descriptor,
             Store.Protocol.History.HistoryReflection.Descriptor,
             Store.Protocol.Tenants.TenantReflection.Descriptor,
+            Store.Protocol.Replication.ReplicationReflection.Descriptor,
             Store.Protocol.V3lockpb.LockReflection.Descriptor,
             Store.Protocol.V3electionpb.ElectionReflection.Descriptor,
         }

@@ -55,7 +55,7 @@ public static class ReplicationCalls
             {
                 last = e.Status;
             }
-            await Task.Delay(10, cancellationToken);
+            await Task.Delay(50, cancellationToken);
         }
         throw new TimeoutException($"The replication status did not reach the expected state: {last}");
     }

@@ -13,7 +13,13 @@ static class MethodRows
 {
     public static MethodTable Table { get; } =
         new([
-            .. from type in new[] { typeof(EtcdMethods), typeof(TenantMethods), typeof(HistoryMethods) }
+            .. from type in new[]
+            {
+                typeof(EtcdMethods),
+                typeof(TenantMethods),
+                typeof(HistoryMethods),
+                typeof(Store.Replication.Service.ReplicationMethods),
+            }
             from rows in type.GetMethods(BindingFlags.Public | BindingFlags.Static)
             where rows.Name == nameof(EtcdMethods.Methods)
             let services = rows.GetParameters()
