@@ -1,0 +1,135 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Xunit;
+
+namespace Store.State.Tests;
+
+public sealed class StandbyStateTests
+{
+    readonly Machine standby = new();
+
+    public StandbyStateTests() => Run(new() { Create = new() { Id = 1 } });
+
+    LinkState Link => standby.View.Replication.Cluster!;
+
+    [Fact]
+    public void A_second_copy_invalidates_the_saved_index_and_redirects_readers_of_the_first()
+    {
+        Copy(SourceWith("a", "b"));
+        standby.Engine.Save(standby.View.SerializeIndex());
+        standby.Reopen();
+        var (old, second) = (standby.View, SourceWith("x", "y", "z"));
+
+        Copy(second);
+
+        var read = old.Range(new() { Key = Machine.Text("a"), RangeEnd = Machine.Text("zz") });
+        Assert.Equal(["x", "y", "z"], Machine.Decoded(read).Select(pair => pair.Key.ToStringUtf8()));
+        standby.Reopen();
+        Assert.Equal(second.Dump(), standby.Dump());
+    }
+
+    [Fact]
+    public void A_step_that_is_repeated_or_out_of_sequence_has_no_effect()
+    {
+        var source = SourceWith("a");
+        Copy(source);
+        source.Put("b");
+        var (batch, sequence) = (Pull(source), Link.Sequence);
+
+        Assert.Equal(StoreError.LinkChanged, Step(new() { Batch = batch }, sequence + 2));
+        Assert.Equal(StoreError.None, Step(new() { Batch = batch }, sequence + 1));
+        Assert.Equal(StoreError.LinkChanged, Step(new() { Batch = batch }, sequence + 1));
+        Assert.Equal(StoreError.InvalidBatch, Step(new() { Batch = batch }));
+        Assert.Equal(source.Dump(), standby.Dump());
+    }
+
+    [Fact]
+    public void A_damaged_batch_is_applied_or_rejected_but_never_stops_the_member()
+    {
+        var source = SourceWith("a");
+        Copy(source);
+        source.Grant(7);
+        source.Put("b", lease: 7);
+        source.Delete("a");
+        var encoded = Pull(source).ToByteArray();
+        for (var bit = 0; bit < 8 * encoded.Length; bit++)
+        {
+            Copy(SourceWith("a"));
+            var damaged = encoded.ToArray();
+            damaged[bit / 8] ^= (byte)(1 << (bit % 8));
+
+            Step(
+                new()
+                {
+                    Fragment = new() { Data = ByteString.CopyFrom(damaged), IsLast = true },
+                }
+            );
+
+            var applied = standby.Dump();
+            standby.CompactAll();
+            standby.Reopen();
+            Assert.Equal(applied, standby.Dump());
+        }
+    }
+
+    [Fact]
+    public void A_backup_chain_across_a_failover_keeps_its_history_and_the_gap_does_not_count_as_writes()
+    {
+        Copy(SourceWith("a", "b"));
+        var full = Backup(default);
+        Run(new() { FailOver = new() { Id = 9 } });
+        standby.Put("c");
+        var chain = new BackendChain([full, Backup(full.To)], standby.View.Revision) { KeepsHistory = true };
+
+        var engine = new MemoryEngine();
+        StateRestore.Run(chain.Read, new(BumpRevision: 0, MarkCompacted: false), engine);
+
+        Assert.Equal(standby.Dump(), new Machine(engine: engine).Dump());
+        Assert.Equal([5ul, 9ul], BackendChanges.EpochsOf(chain.Read).Select(epoch => epoch.Id));
+        Assert.Equal(2, standby.View.Replication.RevisionBefore(standby.View.Revision, writes: 2).Value);
+    }
+
+    static Machine SourceWith(params string[] keys)
+    {
+        var source = new Machine();
+        source.Run(new() { Incarnation = new() { Value = 5 } });
+        foreach (var key in keys)
+            source.Put(key, key);
+        return source;
+    }
+
+    ChainLink Backup(Revision after)
+    {
+        using var pinned = standby.View.Pin();
+        var buckets = EtcdBackend.Buckets(pinned, after).ToDictionary(each => each.Name, each => each.Pairs.ToList());
+        return new(name => buckets.GetValueOrDefault(name) ?? [], pinned.View.Revision);
+    }
+
+    void Copy(Machine source)
+    {
+        using var pinned = source.View.Pin();
+        ChangeReader.Describe(pinned, new(), out var info);
+        Assert.Equal(StoreError.None, Step(new() { BeginCopy = info }));
+        foreach (var batch in ChangeReader.Open(pinned, Lineage.IdentityOf(info))!.Copy())
+            Assert.Equal(StoreError.None, Step(new() { Batch = batch }));
+    }
+
+    ChangeBatch Pull(Machine source)
+    {
+        using var pinned = source.View.Pin();
+        var request = new PullRequest { AfterRevision = Link.Progress.Revision, WithMetadata = true };
+        ChangeReader.Open(pinned, Link.Link.Identity)!.Pull(request, nowMs: 0, out var response);
+        return response.Batch;
+    }
+
+    StoreError Step(LinkStep step, ulong? sequence = null) =>
+        Run(
+            new()
+            {
+                Step = new(step) { Link = 1, Sequence = sequence ?? Link.Sequence + 1 },
+            }
+        );
+
+    StoreError Run(ReplicationCommand command) => standby.Run(new() { Replication = command }).Error;
+}
