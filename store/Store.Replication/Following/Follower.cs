@@ -16,7 +16,8 @@ namespace Store.Replication.Following;
 /// <param name="tenant">The ID of the tenant whose link is served, or 0 for the whole cluster.</param>
 public sealed class Follower(IChangeSource source, IChangeTarget target, uint tenant)
 {
-    static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
+    /// <summary>Jitter would make the simulator's runs irreproducible, and each link has only one follower.</summary>
+    static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2), Jitter: 0);
     static readonly TimeSpan MonitorInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The duration after which a session counts as having worked, which resets the backoff.</summary>
