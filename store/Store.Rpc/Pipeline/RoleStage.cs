@@ -39,7 +39,7 @@ sealed class RoleStage : RpcStage
         node.Published += view =>
         {
             // Do not dispose the canceled source, because streams may still hold its token.
-            if (!ReferenceEquals(published, view.Replication) && EndsStreams(published, view.Replication))
+            if (!ReferenceEquals(published, view.Replication) && view.Replication.EndsStreamsOf(published))
                 _ = Interlocked.Exchange(ref historyEnded, new()).CancelAsync();
             published = view.Replication;
         };
@@ -101,14 +101,4 @@ sealed class RoleStage : RpcStage
 
     bool HasMoved(RpcCall call) =>
         call.Tenant is { } tenant && node.View.Auth.Tenants.Find(tenant.Id)?.State == TenantState.Moved;
-
-    /// <summary>
-    /// Streams survive a standby's planned promotion. They end when reads stop or the history is replaced, which a
-    /// member that installs a snapshot may see only afterward.
-    /// </summary>
-    static bool EndsStreams(ReplicationView before, ReplicationView now) =>
-        (before.ReadError == StoreError.None && now.ReadError != StoreError.None)
-        || (before.WriteError == StoreError.None && now.WriteError != StoreError.None)
-        || before.Record.Generation != now.Record.Generation
-        || now.Record.Epochs.Skip(before.Record.Epochs.Count).Any(epoch => epoch.Forced);
 }

@@ -70,6 +70,17 @@ public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDic
     /// <summary>The error for serializable reads and watches.</summary>
     public StoreError ReadError => WriteError is var error && error == StoreError.NotPrimary ? StoreError.None : error;
 
+    /// <summary>
+    /// Returns whether the client streams that were open in an earlier view must end. Streams survive a standby's
+    /// planned promotion. They end when reads stop or the history is replaced, which a member that installs a snapshot
+    /// may see only afterward.
+    /// </summary>
+    public bool EndsStreamsOf(ReplicationView before) =>
+        (before.ReadError == StoreError.None && ReadError != StoreError.None)
+        || (before.WriteError == StoreError.None && WriteError != StoreError.None)
+        || before.Record.Generation != record.Generation
+        || record.Epochs.Skip(before.Record.Epochs.Count).Any(epoch => epoch.Forced);
+
     internal Revision AfterGap(Revision from)
     {
         for (var i = 0; i < record.Gaps.Count; i++)
