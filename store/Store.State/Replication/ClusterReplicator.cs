@@ -53,10 +53,14 @@ sealed class ClusterReplicator(
     /// Starts a history that no client has seen, after a failover. Clients may know revisions that were lost, so the
     /// revision is raised and compacted, as in a restore.
     /// </summary>
-    public void FailOver(LogIndex index)
+    /// <param name="sourceRevision">
+    /// The source's revision at the last contact. It is far ahead if the source has skipped revisions itself.
+    /// </param>
+    public void FailOver(long sourceRevision, LogIndex index)
     {
         var replicated = store.Revision;
-        skipper.SkipTo(Math.Min(replicated + RestoreOptions.Default.BumpRevision, BackendRows.MaxRevision));
+        var known = Math.Max(replicated, Math.Min(sourceRevision, BackendRows.MaxRevision));
+        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, BackendRows.MaxRevision));
         store.RaisePoints(RevisionMap.Uniform(store.Revision));
         foreach (var tenant in auth.View.Tenants.All)
             if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)

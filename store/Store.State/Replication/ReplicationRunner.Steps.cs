@@ -111,7 +111,12 @@ sealed partial class ReplicationRunner
         SetEpochs(source.Epochs);
         RemoveTenantLinks();
         var following = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Following, false));
-        var progress = new LinkProgress(link.Progress) { Revision = store.Revision, Problem = null };
+        var progress = new LinkProgress(link.Progress)
+        {
+            Revision = store.Revision,
+            SourceRevision = source.Revision,
+            Problem = null,
+        };
         if (link.Link.Stage == LinkStage.Monitoring)
         {
             var next = source.Epochs[epochs.Count];

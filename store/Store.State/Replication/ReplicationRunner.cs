@@ -75,7 +75,10 @@ sealed partial class ReplicationRunner
 
     StoreError CreateForCluster(CreateLink create)
     {
-        var stage = IsEmpty(store.Revision, auth.View, table.View) ? LinkStage.Copying : LinkStage.Monitoring;
+        // An empty primary must not become the standby of its own standby, which would leave no primary.
+        var isOwnStandby = create.Identity?.Origin == cluster.View.Incarnation;
+        var becomesStandby = IsEmpty(store.Revision, auth.View, table.View) && !isOwnStandby;
+        var stage = becomesStandby ? LinkStage.Copying : LinkStage.Monitoring;
         var link = table.View.Cluster ?? new(0, new() { Id = create.Id, Stage = stage }, 0, new());
         return SetSource(link, create.Source);
     }
@@ -201,6 +204,9 @@ sealed partial class ReplicationRunner
         var isHealthy = link is { Link.Stage: LinkStage.Following, Progress.Problem: null };
         if ((rejoin.Revision != store.Revision && !isHealthy) || link.Link.Intent != LinkIntent.Follow)
             return StoreError.LinkChanged;
+        // The cluster may have been promoted since the request was checked, and its source may be its standby by now.
+        if (table.View.Role == ClusterRole.Primary && link.Progress.Problem?.Reason != ProblemReason.Diverged)
+            return StoreError.LinkChanged;
         table.Change(record => record.Epochs.Clear());
         var copying = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Copying, false));
         table.Save(copying with { Sequence = link.Sequence + 1, Progress = new() });
@@ -211,8 +217,9 @@ sealed partial class ReplicationRunner
     {
         if (table.View.Role == ClusterRole.Primary || table.View.IsCopying)
             return table.View.WriteError;
+        var sourceRevision = table.View.Cluster?.Progress.SourceRevision ?? 0;
         StartEpoch(new(epoch) { Forced = true });
-        standby.FailOver(index);
+        standby.FailOver(sourceRevision, index);
         return StoreError.None;
     }
 
