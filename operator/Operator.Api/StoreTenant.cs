@@ -17,7 +17,7 @@ namespace Operator.Api;
     ".status.conditions[?(@.type==\"Ready\")].status",
     Description = "Whether clients can use the tenant"
 )]
-[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
+[PrinterColumn("Cluster", "string", ".status.clusterRef.name", Description = "The StoreCluster that serves the tenant")]
 [PrinterColumn("Used", "string", ".status.usage.size", Description = "Size of the current keys and values")]
 [PrinterColumn("Quota", "string", ".status.quota", Description = "The quota in effect")]
 [PrinterColumn("Reason", "string", ".status.conditions[0].reason", Description = "Reason of the first condition")]
@@ -34,8 +34,11 @@ public sealed record StoreTenant : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
     public const string KindText = "StoreTenant";
 
-    /// <summary>Keeps the resource until its data is deleted. It is set only if deletionPolicy is Delete.</summary>
-    public const string Finalizer = "storecluster.io/delete-tenant-data";
+    /// <summary>
+    /// Keeps the resource until its move has ended and its data is deleted. It is set only during a move or if
+    /// deletionPolicy is Delete.
+    /// </summary>
+    public const string Finalizer = "storecluster.io/tenant-cleanup";
 
     /// <summary>The owner that the store records for the tenants that the operator manages.</summary>
     public const string StoreOwner = "storecluster.io/StoreTenant";
@@ -61,8 +64,21 @@ public sealed record StoreTenant : IKubernetesObject<V1ObjectMeta>, IHasStatus
     [JsonIgnore]
     public string StoreName => $"{Metadata.NamespaceProperty}.{Metadata.Name}";
 
+    /// <summary>The cluster in the spec. This and the following references always have a namespace.</summary>
     [JsonIgnore]
-    public string ClusterNamespace => Spec.ClusterRef.Namespace ?? Metadata.NamespaceProperty;
+    public TenantClusterReference DesiredCluster => Qualify(Spec.ClusterRef);
+
+    /// <summary>The cluster that serves the tenant, or that will serve a new one.</summary>
+    [JsonIgnore]
+    public TenantClusterReference HostCluster => Qualify(Status?.ClusterRef ?? Spec.ClusterRef);
+
+    /// <summary>The other cluster of a running or requested move, or <c>null</c> if there is none.</summary>
+    [JsonIgnore]
+    public TenantClusterReference? PeerCluster =>
+        Qualify(Status?.Move?.Peer ?? Spec.ClusterRef) is var peer && peer != HostCluster ? peer : null;
+
+    TenantClusterReference Qualify(TenantClusterReference cluster) =>
+        cluster.Namespace is null ? cluster with { Namespace = Metadata.NamespaceProperty } : cluster;
 }
 
 public sealed record StoreTenantSpec
@@ -72,9 +88,9 @@ public sealed record StoreTenantSpec
 
     [Doc(
         "The StoreCluster that hosts the tenant. It must have spec.auth, serve TLS and allow this namespace in"
-            + " spec.tenants. This field is immutable."
+            + " spec.tenants. Changing this field moves the tenant to that cluster, with the same endpoint and"
+            + " credentials."
     )]
-    [Cel("self == oldSelf", "clusterRef is immutable; create another StoreTenant and import the data into it")]
     public required TenantClusterReference ClusterRef { get; init; }
 
     [Doc(
@@ -116,6 +132,8 @@ public sealed record TenantClusterReference
     [Doc("Namespace of the StoreCluster. If omitted, the namespace of the StoreTenant is used.")]
     [Pattern(Patterns.NamespaceName, "stores", MaxLength = 63)]
     public string? Namespace { get; init; }
+
+    public override string ToString() => Namespace is null ? Name : $"{Namespace}/{Name}";
 }
 
 public sealed record TenantSecretSpec
@@ -147,6 +165,12 @@ public sealed record StoreTenantStatus
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
+    [Doc("The StoreCluster that serves the tenant. It differs from spec.clusterRef until a move has switched over.")]
+    public TenantClusterReference? ClusterRef { get; init; }
+
+    [Doc("The move to another StoreCluster that is in progress, if any.")]
+    public TenantMoveStatus? Move { get; init; }
+
     [Doc("The tenant's name in the store, for store tenant commands and in the tenant label of metrics.")]
     public string? TenantName { get; init; }
 
@@ -168,7 +192,8 @@ public sealed record StoreTenantStatus
 
     [Doc(
         "Conditions of the tenant. Ready is always present. Reconciling, Stalled and Degraded are present only while"
-            + " True. Degraded means that the tenant uses at least 90% of its quota."
+            + " True. During a move, Reconciling or Stalled describes it. Degraded means that the tenant uses at least"
+            + " 90% of its quota."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }

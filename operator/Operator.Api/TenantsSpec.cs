@@ -13,6 +13,15 @@ public sealed record TenantsSpec
     public AllowedNamespacesSpec? AllowedNamespaces { get; init; }
 
     [Doc(
+        "The namespaces of the StoreClusters to and from which tenants may move, in addition to the cluster's own"
+            + " namespace. Each of the two clusters must list the other's namespace. The target of a move gets root"
+            + " access to the source, so list only namespaces whose administrators you trust with all data."
+    )]
+    [ListSet]
+    [Pattern(Patterns.NamespaceName, "stores", MaxLength = 63)]
+    public IReadOnlyList<string>? MoveNamespaces { get; init; }
+
+    [Doc(
         "The maximum number of tenants of each namespace other than the cluster's own. Tenants whose data was retained"
             + " count too. Lowering the value does not affect existing tenants."
     )]

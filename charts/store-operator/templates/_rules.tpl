@@ -68,7 +68,7 @@ watchNamespaces is set.
   resources:
     [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status, storetenants/status]
   verbs: [patch]
-# Used to add and remove the finalizer of a StoreTenant whose deletionPolicy is Delete.
+# Used to add and remove the finalizer of a StoreTenant that is moving or whose deletionPolicy is Delete.
 - apiGroups: [storecluster.io]
   resources: [storetenants]
   verbs: [patch]

@@ -58,8 +58,8 @@ spec:
     - expression: >-
         !variables.isAlias || (variables.metadata.name.endsWith('-tenant')
         && variables.written.spec.externalName.matches('^[-a-z0-9]+[.][-a-z0-9]+[.]svc[.]{{ $domain }}$')
-        && (oldObject == null || dyn(oldObject).spec.?externalName == variables.written.spec.?externalName))
-      message: the operator may use externalName only to point a new Service NAME-tenant to a Service in this cluster
+        && (oldObject == null || dyn(oldObject).spec.?type.orValue('') == 'ExternalName'))
+      message: the operator may use externalName only to point an alias NAME-tenant to a Service in this cluster
     - expression: >-
         variables.isAlias || !(variables.kind in ['Service', 'NetworkPolicy', 'PodDisruptionBudget', 'StatefulSet'])
         || variables.selector.exists(key, key.startsWith('storecluster.io/'))

@@ -22,7 +22,7 @@ sealed class NamespaceLeaderFilter<T>(
     {
         // A StoreTenant and its restores belong to the installation that manages its cluster.
         var tenant = entity is StoreRestore restore ? caches.TenantOf(restore) : entity as StoreTenant;
-        var @namespace = tenant?.ClusterNamespace ?? entity.Metadata.NamespaceProperty;
+        var @namespace = tenant?.HostCluster.Namespace ?? entity.Metadata.NamespaceProperty;
         if (await leadership.FindConflictAsync(@namespace, cancellation) is not { } conflict)
             return await inner.ReconcileAsync(entity, cancellation);
         events.Warning(entity, "ManagedByAnotherOperator", conflict);

@@ -14,7 +14,8 @@ namespace Operator.Controller.Controllers;
 
 /// <summary>
 /// Reconciles a StoreTenant: observes it, plans a step and executes the step. The status is written only when there is
-/// no step or the step fails, so that setting up a tenant or renewing a certificate causes no intermediate writes.
+/// no step, the step fails or the step is a journal entry, so that setting up a tenant or renewing a certificate causes
+/// few writes.
 /// </summary>
 sealed partial class StoreTenantController(
     StoreTenantObserver observer,
@@ -36,8 +37,11 @@ sealed partial class StoreTenantController(
     /// </summary>
     static readonly TimeSpan IntervalPerTenant = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The requeue interval during a restore, import or deletion.</summary>
+    /// <summary>The requeue interval during a restore, import, move or deletion.</summary>
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>The requeue interval during a switchover, which adds to the time for which writes pause.</summary>
+    static readonly TimeSpan SwitchoverInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// How long a failure must last before it replaces an up-to-date status. Otherwise, each leader election and each
@@ -60,17 +64,25 @@ sealed partial class StoreTenantController(
         var key = ObjectKey.Of(entity);
         var view = await observer.ObserveAsync(entity, cancellation);
         var plan = TenantPlanner.Decide(view);
-        if (plan.Step is { } step)
-            return await ExecuteAsync(view, step, cancellation);
+        if (plan is { Step: MoveStep.Record record })
+            return await RecordAsync(entity, record, cancellation);
+        if (plan is { Step: not null, Move: null })
+            return await ExecuteAsync(view, plan, cancellation);
+        // The link's own problem is reported instead of the retry's error, which has the same cause.
+        if (plan.Step is { } retry)
+            await executor.ExecuteAsync(view, retry, cancellation);
         steps.TryRemove(key, out _);
         var ready = plan.Ready!.Value;
         if (view.Failure is { } failure)
-            return await FailAsync(view, ready, new TenantUnobservedError(failure.Message), cancellation);
+            return await FailAsync(view, ready, new TenantUnobservedError(failure.Message), cancellation, plan.Move);
         failingSince.TryRemove(key, out _);
-        var idle = new[] { IdleInterval, caches.Tenants.Count * IntervalPerTenant }.Max();
-        return await ReportAsync(view, ready, cancellation)
-            ?? Result.After(ready.Reason.IsTransient ? PollInterval : idle);
+        return await ReportAsync(view, ready, plan.Move, cancellation) ?? Result.After(IntervalOf(ready, plan.Move));
     }
+
+    TimeSpan IntervalOf(ConditionValue ready, ConditionValue? move) =>
+        move?.Reason == Reason.SwitchingOver ? SwitchoverInterval
+        : ready.Reason.IsTransient || move?.Reason.IsTransient == true ? PollInterval
+        : new[] { IdleInterval, caches.Tenants.Count * IntervalPerTenant }.Max();
 
     public void Forget(ObjectKey key)
     {
@@ -78,19 +90,29 @@ sealed partial class StoreTenantController(
         steps.TryRemove(key, out _);
     }
 
-    async Task<Result> ExecuteAsync(TenantView view, TenantStep step, CancellationToken cancellation)
+    async Task<Result> RecordAsync(StoreTenant tenant, MoveStep.Record step, CancellationToken cancellation)
     {
-        var (tenant, key) = (view.Tenant, ObjectKey.Of(view.Tenant));
+        LogStep(ObjectKey.Of(tenant), step);
+        var status = (tenant.Status ?? new()) with { ClusterRef = step.Host, Move = step.Move };
+        if (await statuses.WriteAsync(tenant with { Status = status }, cancellation) is { } unwritten)
+            return unwritten;
+        if (step.Event == MoveStep.Record.Abandoned)
+            events.Warning(tenant, step.Event, step.Message);
+        else if (step.Event is not null)
+            events.Normal(tenant, step.Event, step.Message);
+        return Result.Soon;
+    }
+
+    async Task<Result> ExecuteAsync(TenantView view, TenantPlan plan, CancellationToken cancellation)
+    {
+        var (tenant, key, step) = (view.Tenant, ObjectKey.Of(view.Tenant), plan.Step!);
         LogStep(key, step);
         if (await executor.ExecuteAsync(view, step, cancellation) is { } error)
         {
             var rejected = new WrappedError($"{step} failed", error);
-            return await FailAsync(
-                view,
-                ConditionValue.False(Reason.ObjectRejected, rejected.Message),
-                rejected,
-                cancellation
-            );
+            var ready = plan.Ready ?? ConditionValue.False(Reason.ObjectRejected, rejected.Message);
+            var move = step is MoveStep failed ? MoveExecutor.Describe(failed, error) : (ConditionValue?)null;
+            return await FailAsync(view, ready, rejected, cancellation, move);
         }
 
         // The version is recorded in any case, because the step would otherwise be repeated forever.
@@ -116,27 +138,31 @@ sealed partial class StoreTenantController(
         TenantView view,
         ConditionValue ready,
         ReconcileError error,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        ConditionValue? move = null
     )
     {
         var tenant = view.Tenant;
         var duration = view.ObservedAt - failingSince.GetOrAdd(ObjectKey.Of(tenant), view.ObservedAt);
         var isDue = duration >= ReportFailureAfter || tenant.Status?.ObservedGeneration != tenant.Generation();
-        return (isDue ? await ReportAsync(view, ready, cancellation) : null) ?? Result.Fail(error);
+        return (isDue ? await ReportAsync(view, ready, move, cancellation) : null) ?? Result.Fail(error);
     }
 
     /// <returns>
     /// <c>null</c> if the status is up to date; otherwise the result that the reconcile should return.
     /// </returns>
-    async Task<Result?> ReportAsync(TenantView view, ConditionValue ready, CancellationToken cancellation)
+    async Task<Result?> ReportAsync(TenantView view, ConditionValue ready, ConditionValue? move, CancellationToken cancellation)
     {
-        var (tenant, status) = (view.Tenant, TenantReport.Build(view, ready));
+        var (tenant, status) = (view.Tenant, TenantReport.Build(view, ready, move));
         if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(tenant.Status ?? new()))
             return null;
         if (await statuses.WriteAsync(tenant with { Status = status }, cancellation) is { } unwritten)
             return unwritten;
         if (Reasons.FromCondition(Conditions.Find(tenant.Status?.Conditions, ConditionTypes.Ready)) != ready.Reason)
             events.Record(tenant, ready.Reason, ready.Message);
+        var isNew = tenant.Status?.Conditions?.Any(old => Reasons.FromCondition(old) == move?.Reason) != true;
+        if (move is { } fault && fault.Reason.IsFault && isNew)
+            events.Record(tenant, fault.Reason, fault.Message);
         return null;
     }
 

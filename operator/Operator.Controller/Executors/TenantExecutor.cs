@@ -16,15 +16,19 @@ namespace Operator.Controller.Executors;
 /// <summary>Executes one step for a StoreTenant. Errors that only show that the view is outdated are ignored.</summary>
 sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence fence)
 {
+    readonly MoveExecutor moves = new(hosts);
+
     public async Task<ReconcileError?> ExecuteAsync(TenantView view, TenantStep step, CancellationToken cancellation)
     {
         fence.Require();
         return step switch
         {
+            MoveStep.AtPeer peer => await ExecuteAsync(view.Peer!, peer.Step, cancellation),
+            MoveStep move => await moves.ExecuteAsync(view, move, cancellation),
             TenantStep.SetFinalizer set => await SetFinalizerAsync(view.Tenant, set.IsPresent, cancellation),
             TenantStep.Delete { Object: V1Service service } => await DeleteAsync(service, cancellation),
             TenantStep.Delete { Object: V1Secret secret } => await DeleteAsync(secret, cancellation),
-            TenantStep.Write { Object: V1Service service } => await WriteAsync(service, new(), cancellation),
+            TenantStep.Write { Object: V1Service service } => await WriteAsync(service, cancellation),
             _ when BuildSecret(step, view.ObservedAt) is { } secret => await WriteAsync(view, secret, cancellation),
             _ => hosts.Connect(view.Cluster!, cancellation) is { } client
                 ? await ChangeStoreAsync(client, view.Tenant, step, cancellation)
@@ -64,12 +68,12 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence
 
     /// <summary>
     /// Deletes the data only if the StoreTenant is unchanged. A stale cache could miss that deletionPolicy was set to
-    /// Retain, and even that a new StoreTenant already uses the data.
+    /// Retain, that the tenant has moved, and even that a new StoreTenant already uses the data.
     /// </summary>
     async Task<ReconcileError?> DeleteDataAsync(TenantClient client, StoreTenant tenant, CancellationToken cancellation)
     {
         var (live, error) = caches.Update(await api.GetAsync<StoreTenant>(ObjectKey.Of(tenant), cancellation));
-        return live?.Uid() == tenant.Uid() && live.Generation() == tenant.Generation()
+        return live?.Uid() == tenant.Uid() && live.Generation() == tenant.Generation() && live.HostCluster == tenant.HostCluster
             ? await client.DeleteAsync(tenant.StoreName)
             : ObjectWriter.IgnoreOutdated(error);
     }
@@ -95,6 +99,12 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence
         var response = await api.MergePatchAsync<StoreTenant>(key, new() { ["metadata"] = metadata }, cancellation);
         // If the last finalizer was removed, the response describes an object that no longer exists.
         return ObjectWriter.IgnoreOutdated((isPresent ? caches.Update(response) : response).Error);
+    }
+
+    Task<ReconcileError?> WriteAsync(V1Service rendered, CancellationToken cancellation)
+    {
+        var spec = new Fields { ["externalName"] = rendered.Spec.ExternalName };
+        return WriteAsync(rendered, new() { ["spec"] = spec }, cancellation);
     }
 
     Task<ReconcileError?> WriteAsync(TenantView view, V1Secret rendered, CancellationToken cancellation)

@@ -129,8 +129,7 @@ sealed class Caches
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
 
-    public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) =>
-        Tenants.All.Where(tenant => ObjectKey.ClusterOf(tenant) == cluster);
+    public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) => Tenants.All.Where(cluster.IsClusterOf);
 
     /// <summary>Returns the StoreTenant that a restore references, or <c>null</c> if there is none.</summary>
     public StoreTenant? TenantOf(StoreRestore restore) =>

@@ -8,7 +8,11 @@ readonly record struct ObjectKey(string Namespace, string Name)
 {
     public static ObjectKey Of(IMetadata<V1ObjectMeta> item) => new(item.Namespace() ?? "", item.Name());
 
-    public static ObjectKey ClusterOf(StoreTenant tenant) => new(tenant.ClusterNamespace, tenant.Spec.ClusterRef.Name);
+    public static ObjectKey Of(TenantClusterReference cluster) => new(cluster.Namespace!, cluster.Name);
+
+    /// <summary>Returns whether this cluster serves the tenant or takes part in its move.</summary>
+    public bool IsClusterOf(StoreTenant tenant) =>
+        this == Of(tenant.HostCluster) || (tenant.PeerCluster is { } peer && this == Of(peer));
 
     public override string ToString() => $"{Namespace}/{Name}";
 }

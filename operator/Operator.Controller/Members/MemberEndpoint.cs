@@ -37,7 +37,7 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     MemberTrust(string certificate, string key, string caBundle)
     {
         sourceFingerprint = Fingerprint(certificate, key, caBundle);
-        (ClientCertificatePem, TrustedPem) = (certificate, caBundle);
+        (ClientCertificatePem, ClientKeyPem, TrustedPem) = (certificate, key, caBundle);
         Trusted.ImportFromPem(caBundle);
         ClientCertificate = X509Certificate2.CreateFromPem(certificate, key);
     }
@@ -59,6 +59,8 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     }
 
     public string ClientCertificatePem { get; }
+
+    public string ClientKeyPem { get; }
 
     public string TrustedPem { get; }
 

@@ -10,7 +10,11 @@ namespace Operator.Controller.Members;
 /// <param name="Cluster">The StoreCluster with the spec that is in effect.</param>
 /// <param name="Member">The member that listed the tenants, or <c>null</c> if no member did.</param>
 /// <param name="Defaults">The default limits that are in effect in the store.</param>
-sealed record TenantHost(StoreCluster Cluster, MemberEndpoint? Member, LimitValues Defaults);
+sealed record TenantHost(StoreCluster Cluster, MemberEndpoint? Member, LimitValues Defaults)
+{
+    /// <summary>The access for the target of a move, or <c>null</c> if no member is available over TLS.</summary>
+    public SourceAccess? Access { get; init; }
+}
 
 /// <summary>
 /// Shares each cluster's observation, connection and token with the reconciles of its tenants. A tenant's reconcile

@@ -70,6 +70,15 @@ sealed class UserClient(MemberSession member)
         );
 
     /// <summary>
+    /// Returns whether the user exists but has no roles, or <c>null</c> if the member does not respond.
+    /// </summary>
+    public Task<bool?> IsUnassignedAsync(string user) =>
+        member.TryAsync<bool?>(
+            async () => (await member.Auth.UserGetAsync(new() { Name = user }, member.LongTimeout)).Roles.Count == 0,
+            error => error.Detail == Unknown ? false : null
+        );
+
+    /// <summary>
     /// Ensures that the user exists with the account's password and role. Revokes the root role unless the account
     /// requires it.
     /// </summary>

@@ -124,7 +124,7 @@ sealed class Observer(
             observed = observed.With(
                 await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
             );
-        observed = await tenants.AddToAsync(observed, cancellation);
+        observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
         return observed
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
             .With(view.IsBootstrapped ? null : await agents.GetMigrationProgressAsync(pods, cancellation))

@@ -13,6 +13,45 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
 {
     public async Task<TenantView> ObserveAsync(StoreTenant tenant, CancellationToken cancellation)
     {
+        if (tenant.PeerCluster is not { } other)
+            return await ObserveHostAsync(tenant, cancellation);
+        // The source is fenced before the target is promoted, so this order never shows both as serving the tenant.
+        var peer = await ObservePeerAsync(tenant, other, cancellation);
+        var hasRestore = caches.Restores.All.Any(restore =>
+            restore.Status?.IsInProgress == true && caches.TenantOf(restore)?.Uid() == tenant.Uid()
+        );
+        return await ObserveHostAsync(tenant, cancellation) with { Peer = peer, HasRestore = hasRestore };
+    }
+
+    async Task<TenantView> ObservePeerAsync(
+        StoreTenant tenant,
+        TenantClusterReference cluster,
+        CancellationToken cancellation
+    )
+    {
+        var view = await LocateAsync(tenant, cluster, cancellation);
+        // A move that has started must be cleaned up even if the namespace is no longer allowed.
+        var isRelevant = view.IsAllowed == true || tenant.Status?.Move is not null;
+        if (!view.IsObserved || !isRelevant || !view.Cluster!.Spec.IsAuthRequested)
+            return view;
+        if (hosts.Connect(view.Cluster, cancellation) is not { } client)
+            return Unavailable(view);
+        if (view.Stored is null)
+            view = await client.Users.IsUnassignedAsync(view.User) is { } isUnassigned
+                ? await AddTenantsAheadAsync(view with { HasUnassignedUser = isUnassigned }, cancellation)
+                : Unavailable(view);
+        else if (view.Stored.Phase == TenantPhase.Receiving)
+            view = (await client.Replication.StatusAsync()).State is { } state
+                ? view with
+                {
+                    Link = state.Tenants.FirstOrDefault(link => link.Tenant == tenant.StoreName),
+                }
+                : Unavailable(view);
+        return view.Failure is null ? await AddCAAsync(view, cancellation) : view;
+    }
+
+    async Task<TenantView> ObserveHostAsync(StoreTenant tenant, CancellationToken cancellation)
+    {
         var view = await LocateAsync(tenant, cancellation);
         if (view is not { IsAllowed: true, Failure: null, Cluster: { } cluster })
             return view;
@@ -40,10 +79,17 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     /// Finds the cluster, checks the namespace and reads the tenant from the store. The view has no Kubernetes objects.
     /// Use <see cref="TenantHosts"/> to connect to the view's cluster.
     /// </summary>
-    public async Task<TenantView> LocateAsync(StoreTenant tenant, CancellationToken cancellation)
+    public Task<TenantView> LocateAsync(StoreTenant tenant, CancellationToken cancellation) =>
+        LocateAsync(tenant, tenant.HostCluster, cancellation);
+
+    async Task<TenantView> LocateAsync(
+        StoreTenant tenant,
+        TenantClusterReference reference,
+        CancellationToken cancellation
+    )
     {
         var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
-        var (view, key) = (new TenantView(tenant, now, clusterDomain), ObjectKey.ClusterOf(tenant));
+        var (view, key) = (new TenantView(tenant, now, clusterDomain) { ClusterRef = reference }, ObjectKey.Of(reference));
         if (caches.Clusters.Get(key) is not { } cached)
         {
             // Only the API server can confirm that the cluster does not exist.
@@ -95,7 +141,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
                 ? string.CompareOrdinal(other.Name(), tenant.Name()) < 0
                 : other.CreationTimestamp() < tenant.CreationTimestamp();
         var earlier =
-            from other in caches.TenantsOf(ObjectKey.ClusterOf(tenant))
+            from other in caches.TenantsOf(ObjectKey.Of(view.ClusterRef))
             where other.Namespace() == @namespace && IsEarlier(other)
             select other.StoreName;
         return view with { TenantsAhead = stored.Union(earlier).Take(max).Count() };
@@ -103,7 +149,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
 
     async Task<TenantView> AddCAAsync(TenantView view, CancellationToken cancellation)
     {
-        var key = new ObjectKey(view.Tenant.ClusterNamespace, TenantNames.CASecret(view.Tenant));
+        var key = new ObjectKey(view.ClusterRef.Namespace!, TenantNames.CASecret(view.Tenant, view.ClusterRef));
         var (live, error) = await api.GetAsync<V1Secret>(key, cancellation);
         return error is { NotFound: false }
             ? Unreadable(view, $"Secret {key} cannot be read: {error}")
@@ -146,7 +192,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         {
             Failure = ConditionValue.False(
                 TenantReasons.ClusterUnavailable,
-                $"StoreCluster {ObjectKey.ClusterOf(view.Tenant)} is not available, because {cause}"
+                $"StoreCluster {view.ClusterRef} is not available, because {cause}"
             ),
         };
 

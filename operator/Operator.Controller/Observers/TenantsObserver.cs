@@ -29,7 +29,8 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
     readonly ConcurrentDictionary<ObjectKey, (DateTime At, string Tenant)> scans = new();
 
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>
-    public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    /// <param name="password">The password of the operator's user, or <c>null</c> if it is unknown.</param>
+    public async Task<ClusterView> AddToAsync(ClusterView view, string? password, CancellationToken cancellation)
     {
         var cluster = view.Cluster;
         if (
@@ -42,7 +43,16 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
             return view;
         }
 
-        hosts.Publish(new TenantHost(cluster, member, summary.EffectiveDefaults));
+        var urls =
+            from report in view.Reports
+            where !report.Value.Learner
+            orderby report.Key.Number
+            select report.Key.ClientUrl(view.Namespace, "https");
+        var access =
+            member.Tls is { } tls && password is not null
+                ? new SourceAccess([.. urls], tls, password)
+                : null;
+        hosts.Publish(new TenantHost(cluster, member, summary.EffectiveDefaults) { Access = access });
         var orphans = await FindOrphanedUsersAsync(view, tenants, cancellation);
         return view.With(summary with { OrphanedUsers = orphans });
     }
@@ -97,7 +107,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
     /// user, because its author can keep it forever with a finalizer.
     /// </summary>
     static IEnumerable<string> UsersNotOf(StoreTenant? resource, TenantRecord tenant, ObjectKey cluster) =>
-        resource is { Metadata.DeletionTimestamp: null } && ObjectKey.ClusterOf(resource) == cluster
+        resource is { Metadata.DeletionTimestamp: null } && cluster.IsClusterOf(resource)
             ? tenant.ManagedUsers.Except([TenantNames.User(resource)])
             : tenant.ManagedUsers;
 

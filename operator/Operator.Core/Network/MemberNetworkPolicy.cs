@@ -80,6 +80,8 @@ public static class MemberNetworkPolicy
         [
             new V1NetworkPolicyPeer { PodSelector = new V1LabelSelector() },
             .. (spec.Network.ClientNamespaces ?? []).Select(one => NamespacePeer(one.Name)),
+            // The members of a move's target connect to the source.
+            .. (spec.Tenants?.MoveNamespaces ?? []).Select(NamespacePeer),
             .. Tenants(spec.Tenants?.AllowedNamespaces),
         ];
     }

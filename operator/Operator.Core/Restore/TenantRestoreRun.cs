@@ -119,7 +119,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             return new(Track(restore, status, operation, now));
         return status.Tenant?.PreviousRevision is null && restore.Spec.Confirm == ConfirmationFor(restore, tenant)
             ? new(status, TenantRestoreCall.Start)
-            : Abandon($"another restore, import or deletion has changed {Subject(restore)}");
+            : Abandon($"another restore, import, move or deletion has changed {Subject(restore)}");
 
         TenantRestoreRun Abandon(string cause) =>
             new(
@@ -146,7 +146,8 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     static string? CheckIdle(StoreRestore restore, TenantRestoreContext context) =>
         context.OtherRestore is { } other ? $"waiting for StoreRestore {other} of {Subject(restore)} to finish"
         : context.View!.Stored!.Phase != TenantPhase.Active
-            ? $"waiting for a restore, import or deletion of {Subject(restore)} to finish"
+        || context.View.Tenant.Status?.Move?.Phase is TenantMoveStatus.SwitchingOver or TenantMoveStatus.Canceling
+            ? $"waiting for a restore, import, move or deletion of {Subject(restore)} to finish"
         : null;
 
     static StoreRestoreStatus Prompt(StoreRestore restore, StoreRestoreStatus status)

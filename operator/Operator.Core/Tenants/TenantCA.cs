@@ -24,7 +24,7 @@ static class TenantCA
     {
         var now = view.ObservedAt;
         var server = CertificateSecret.Leaf(view.CASecret);
-        var pair = server?.KeyPem is { } key ? new KeyPair(server.Pem, key) : (KeyPair?)null;
+        var pair = ServerKeyPair(view.CASecret);
         if (
             CertificateAuthority.Read(view.CASecret) is not { Current.KeyPem: not null } ca
             || now < ca.Current.NotBefore
@@ -39,6 +39,16 @@ static class TenantCA
         var names = TenantNames.ServerNames(view.Tenant, view.ClusterDomain);
         return Issue(view, ca, server, "store", names, issued => Secret(view, ca, issued))
             ?? TenantObjects.Ensure(Secret(view, ca, pair), view.CASecret);
+    }
+
+    /// <summary>Returns the step that gives a move's target the source's CA, or <c>null</c> if it has it.</summary>
+    public static TenantStep? Copy(TenantView source, TenantView target)
+    {
+        if (source.CASecret is not { } original || CertificateAuthority.Read(original) is not { } ca)
+            return null;
+        if (!IsOwn(source, original) || (target.CASecret is { } live && !IsOwn(target, live)))
+            return null;
+        return TenantObjects.Ensure(Secret(target, ca, ServerKeyPair(original)), target.CASecret);
     }
 
     /// <summary>
@@ -62,6 +72,9 @@ static class TenantCA
                 store
             );
 
+    static KeyPair? ServerKeyPair(V1Secret? secret) =>
+        CertificateSecret.Leaf(secret) is { KeyPem: { } key } server ? new KeyPair(server.Pem, key) : null;
+
     static TenantStep.CreateCA Create(TenantView view, Func<Certificate, V1Secret> store) =>
         new("StoreTenant CA", Lifetime.ForCA(view.Cluster!.Spec, TlsSide.Client), store);
 
@@ -70,7 +83,7 @@ static class TenantCA
         var cluster = view.Cluster!;
         var metadata = new V1ObjectMeta
         {
-            Name = TenantNames.CASecret(view.Tenant),
+            Name = TenantNames.CASecret(view.Tenant, view.ClusterRef),
             NamespaceProperty = cluster.Namespace(),
             ResourceVersion = view.CASecret?.ResourceVersion(),
             // The cluster's label is omitted, because the cluster's reconcile lists all Secrets with that label.

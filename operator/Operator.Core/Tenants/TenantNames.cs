@@ -51,7 +51,8 @@ public static class TenantNames
     /// <summary>
     /// Returns the name of the Secret with the tenant's CA and server certificate, in the cluster's namespace.
     /// </summary>
-    public static string CASecret(StoreTenant tenant) => $"{tenant.Spec.ClusterRef.Name}-tenant-ca.{tenant.StoreName}";
+    public static string CASecret(StoreTenant tenant, TenantClusterReference cluster) =>
+        $"{cluster.Name}-tenant-ca.{tenant.StoreName}";
 
     static string Host(StoreTenant tenant) => $"{Service(tenant)}.{tenant.Namespace()}.svc";
 

@@ -66,18 +66,21 @@ static class TenantObjects
             : live.GetLabel(TenantNames.Label) == tenant.Name() && live.GetLabel(Labels.ManagedBy) == Labels.Operator;
 
     /// <summary>
-    /// Returns the step that brings the Service up to date, or <c>null</c> if it is. A Service that differs is
-    /// recreated, because the admission policy does not let the operator turn an existing Service into an alias.
+    /// Returns the step that brings the Service up to date, or <c>null</c> if it is. An alias is changed in
+    /// place, because resolvers would cache its absence. Any other Service is recreated, because the admission policy
+    /// does not let the operator turn it into an alias.
     /// </summary>
     public static TenantStep? EnsureService(TenantView view)
     {
         var rendered = Service(view);
         if (view.Service is not { } live)
             return new TenantStep.Write(rendered);
-        if (live.Spec?.Type != rendered.Spec.Type || live.Spec.ExternalName != rendered.Spec.ExternalName)
+        if (live.Spec?.Type != rendered.Spec.Type)
             return new TenantStep.Delete(live);
         rendered.Metadata.ResourceVersion = live.ResourceVersion();
-        return HasMetadata(live, rendered) ? null : new TenantStep.Write(rendered);
+        return HasMetadata(live, rendered) && live.Spec.ExternalName == rendered.Spec.ExternalName
+            ? null
+            : new TenantStep.Write(rendered);
     }
 
     /// <summary>Returns the step that writes the Secret, or <c>null</c> if the live Secret is up to date.</summary>

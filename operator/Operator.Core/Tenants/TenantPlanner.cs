@@ -11,13 +11,23 @@ public static class TenantPlanner
 {
     public static TenantPlan Decide(TenantView view)
     {
+        var (plan, move) = (Maintain(view), MovePlanner.Decide(view));
+        return plan.Step is null || move.IsUrgent ? plan with { Step = move.Step, Move = move.Progress } : plan;
+    }
+
+    /// <summary>Plans the tenant in the cluster that serves it.</summary>
+    static TenantPlan Maintain(TenantView view)
+    {
         var tenant = view.Tenant;
         var hasFinalizer = tenant.HasFinalizer(StoreTenant.Finalizer);
         var deletesData = tenant.Spec.DeletionPolicy == StoreTenantSpec.Delete;
-        if (hasFinalizer && !deletesData)
+        var move = tenant.Status?.Move;
+        if (hasFinalizer && !deletesData && tenant.PeerCluster is null)
             return new TenantStep.SetFinalizer(false);
         if (tenant.Metadata.DeletionTimestamp is not null)
-            return Finalize(view);
+            return move is null
+                ? Finalize(view)
+                : ConditionValue.False(Reason.Deleting, $"waiting for the move to StoreCluster {move.Target} to end");
         if (view.IsAllowed == false)
             return Revoke(view, keep: null) ?? (TenantPlan)NotAllowed(view);
         if (CheckPreconditions(view) is { } unmet)
@@ -30,25 +40,28 @@ public static class TenantPlanner
             return rejected;
         if (deletesData && !hasFinalizer)
             return new TenantStep.SetFinalizer(true);
-        if (Provision(view, excess is null ? requested : view.Stored!.Limits) is { } step)
+        if (tenant.Status?.ClusterRef is null)
+            return new MoveStep.Record(view.ClusterRef, Move: null, Event: null, "recording the tenant's cluster");
+        // The target of a move has checked the current limits, and would replicate a change without another check.
+        var isFrozen = excess is not null || move?.Phase == TenantMoveStatus.SwitchingOver;
+        if (Provision(view, isFrozen ? view.Stored?.Limits ?? requested : requested) is { } step)
             return step;
-        return excess ?? Readiness(view.Stored!);
+        return excess ?? Readiness(view);
     }
 
     static ConditionValue? CheckPreconditions(TenantView view)
     {
         if (view.Cluster is null)
-            return view.Failure
-                ?? ConditionValue.False(
-                    TenantReasons.ClusterNotFound,
-                    $"StoreCluster {ClusterOf(view)} does not exist; create it, or recreate this StoreTenant with the"
-                        + " correct spec.clusterRef"
-                );
+            return view.Failure ?? NotFound(view);
         // The cluster's configuration is not disclosed unless the namespace is known to be allowed.
         return (view.IsAllowed == true ? TenantPolicy.CheckCluster(view.Cluster) : null)
             ?? view.Failure
             ?? FindConflict(view)
-            ?? (view.Stored is { Phase: TenantPhase.Deleting } deleting ? Readiness(deleting) : null);
+            ?? (
+                view.Stored?.Phase is TenantPhase.Deleting or TenantPhase.Receiving or TenantPhase.Moved
+                    ? Readiness(view)
+                    : null
+            );
     }
 
     static ConditionValue? FindConflict(TenantView view)
@@ -68,14 +81,15 @@ public static class TenantPlanner
         IKubernetesObject<V1ObjectMeta>?[] objects = [view.Service, .. view.Secrets];
         var foreign = objects.FirstOrDefault(live => live is not null && !TenantObjects.BelongsTo(tenant, live))
             ?? (view.CASecret is { } ca && !TenantCA.IsOwn(view, ca) ? ca : null);
-        return foreign is null
-            ? null
-            : ConditionValue.False(
-                Reason.ResourceConflict,
-                $"{foreign.Kind} {foreign.Namespace()}/{foreign.Name()} exists, but the operator did not create it for"
-                    + " this StoreTenant; delete it, or recreate the StoreTenant with another name"
-            );
+        return foreign is null ? null : Foreign(foreign);
     }
+
+    internal static ConditionValue Foreign(IKubernetesObject<V1ObjectMeta> live) =>
+        ConditionValue.False(
+            Reason.ResourceConflict,
+            $"{live.Kind} {live.Namespace()}/{live.Name()} exists, but the operator did not create it for this"
+                + " StoreTenant; delete it, or recreate the StoreTenant with another name"
+        );
 
     /// <summary>
     /// Returns the next step toward a usable tenant. The store gets a CA before the Secrets do, so that members already
@@ -115,7 +129,7 @@ public static class TenantPlanner
             };
         if (view.Stored is { IsManaged: true } stored)
             return stored.Phase == TenantPhase.Deleting
-                ? Readiness(stored)
+                ? Readiness(view)
                 : Revoke(view, keep: null) ?? (TenantStep)new TenantStep.DeleteData();
         return view.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(view, ca)
             ? new TenantStep.Delete(ca)
@@ -127,21 +141,34 @@ public static class TenantPlanner
             ? new TenantStep.DeleteUser(revoked)
             : null;
 
-    static ConditionValue NotAllowed(TenantView view) =>
+    internal static ConditionValue NotFound(TenantView view) =>
+        ConditionValue.False(
+            TenantReasons.ClusterNotFound,
+            $"StoreCluster {view.ClusterRef} does not exist; create it, or correct spec.clusterRef"
+        );
+
+    internal static ConditionValue NotAllowed(TenantView view) =>
         ConditionValue.False(
             TenantReasons.NamespaceNotAllowed,
-            $"StoreCluster {ClusterOf(view)} does not allow namespace {view.Tenant.Namespace()}; have its administrator"
+            $"StoreCluster {view.ClusterRef} does not allow namespace {view.Tenant.Namespace()}; have its administrator"
                 + " add the namespace to spec.tenants.allowedNamespaces"
         );
 
-    static ConditionValue Readiness(TenantRecord stored) =>
-        stored.Phase switch
+    static ConditionValue Readiness(TenantView view) =>
+        view.Stored!.Phase switch
         {
+            TenantPhase.Moved when view.Tenant.Status?.Move is not null => ConditionValue.False(
+                Reason.SwitchingOver,
+                "requests are paused for the switchover of a move"
+            ),
+            TenantPhase.Moved or TenantPhase.Receiving => ConditionValue.False(
+                TenantReasons.TenantMoved,
+                $"a move that this StoreTenant did not request has fenced the tenant in StoreCluster {view.ClusterRef};"
+                    + " set spec.clusterRef to the cluster that has the data, or have an administrator end that move"
+            ),
             TenantPhase.Restoring => ConditionValue.False(Reason.Restoring, "the tenant's data is being restored"),
             TenantPhase.Importing => ConditionValue.False(TenantReasons.Importing, "data is being imported"),
             TenantPhase.Deleting => ConditionValue.False(Reason.Deleting, "the tenant's data is being deleted"),
             _ => ConditionValue.True(TenantReasons.TenantReady, "the endpoint and the credentials are ready"),
         };
-
-    static string ClusterOf(TenantView view) => $"{view.Tenant.ClusterNamespace}/{view.Tenant.Spec.ClusterRef.Name}";
 }

@@ -17,6 +17,9 @@ public sealed record TenantRecord(string Name, string Owner)
     /// <summary>The running or most recent operation, or <c>null</c> if there has been none.</summary>
     public TenantOperationRecord? Operation { get; init; }
 
+    /// <summary>Whether the tenant is active and its most recent operation was a move to this cluster.</summary>
+    public bool WasReceived { get; init; }
+
     public IReadOnlyList<string> Users { get; init; } = [];
 
     public LimitValues Limits { get; init; } = new();
@@ -35,6 +38,8 @@ public sealed record TenantRecord(string Name, string Owner)
 
     /// <summary>The users that the operator created for current or earlier StoreTenants with this name.</summary>
     public IEnumerable<string> ManagedUsers => IsManaged ? Users.Where(user => TenantNames.IsUser(Name, user)) : [];
+
+    internal bool IsCopyOf(TenantMoveStatus move) => Operation is not null && (long)Operation.Id == move.Operation;
 }
 
 /// <summary>The state of a tenant. The store rejects the tenant's requests in every state except Active.</summary>
@@ -44,9 +49,11 @@ public enum TenantPhase
     Restoring,
     Importing,
     Deleting,
+    Receiving,
+    Moved,
 }
 
-/// <summary>A restore, import or deletion of a tenant.</summary>
+/// <summary>A restore, import, deletion or move of a tenant.</summary>
 /// <param name="Token">The value by which the client that started the operation recognizes it.</param>
 /// <param name="Revision">The revision that a restore reverts to.</param>
 /// <param name="StartRevision">The revision at which the tenant was fenced.</param>

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Tenants;
 
@@ -13,7 +14,11 @@ public static class TenantReport
     /// <summary>The age at which the reported usage is replaced after any change.</summary>
     static readonly TimeSpan SmallChangeInterval = TimeSpan.FromMinutes(10);
 
-    public static StoreTenantStatus Build(TenantView view, ConditionValue ready)
+    /// <summary>The age at which the progress of a move is replaced.</summary>
+    static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+
+    /// <param name="move">What a move is waiting for. The tenant is usually ready in the meantime.</param>
+    public static StoreTenantStatus Build(TenantView view, ConditionValue ready, ConditionValue? move = null)
     {
         var (tenant, now) = (view.Tenant, view.ObservedAt);
         var (before, generation) = (tenant.Status ?? new(), tenant.Metadata.Generation);
@@ -22,16 +27,34 @@ public static class TenantReport
         var status =
             stored is not null ? Describe(view, before, stored)
             : view is { Failure: not null, IsAllowed: not false } ? before
-            : new StoreTenantStatus();
+            : new StoreTenantStatus { ClusterRef = before.ClusterRef };
+        var cause = move ?? (ready.Status == "True" ? null : ready);
         V1Condition?[] conditions =
         [
-            ready.Status == "True" ? null : ProgressCondition.Build(before.Conditions, ready, generation, now),
+            cause is null ? null : ProgressCondition.Build(before.Conditions, cause.Value, generation, now),
             AlmostFull(stored, status.Usage) is { } full
                 ? Conditions.Set(before.Conditions, ConditionTypes.Degraded, full, generation, now)
                 : null,
             Conditions.Set(before.Conditions, ConditionTypes.Ready, ready, generation, now),
         ];
-        return status with { ObservedGeneration = generation, Conditions = [.. conditions.OfType<V1Condition>()] };
+        return status with
+        {
+            ObservedGeneration = generation,
+            Move = before.Move is { } journal ? WithProgress(journal, view.Peer?.Link, now) : null,
+            Conditions = [.. conditions.OfType<V1Condition>()],
+        };
+    }
+
+    static TenantMoveStatus WithProgress(TenantMoveStatus move, LinkState? link, DateTime now)
+    {
+        var isRecent = move.Progress?.UpdatedAt is { } reportedAt && (now - reportedAt).Duration() < ProgressInterval;
+        if (link is null || isRecent || move.Phase == TenantMoveStatus.Canceling)
+            return move;
+        var progress =
+            link.Phase == LinkPhase.Copying
+                ? new TenantMoveProgress { CopiedBytes = link.CopiedBytes, TotalBytes = link.TotalBytes }
+                : new TenantMoveProgress { LagMilliseconds = (long)link.Lag.TotalMilliseconds };
+        return move with { Progress = progress with { UpdatedAt = now } };
     }
 
     static StoreTenantStatus Describe(TenantView view, StoreTenantStatus before, TenantRecord stored) =>

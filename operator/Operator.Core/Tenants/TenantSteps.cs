@@ -64,9 +64,12 @@ public readonly record struct KeyPair(string Pem, string KeyPem)
     public override string ToString() => nameof(KeyPair);
 }
 
-/// <summary>Either the next step, or the Ready condition if there is no step.</summary>
+/// <summary>The next step, or the Ready condition if there is no step. A step of a move can have both.</summary>
 public sealed record TenantPlan(TenantStep? Step, ConditionValue? Ready)
 {
+    /// <summary>What a move is waiting for. If there is also a step, that step is retried until this clears.</summary>
+    public ConditionValue? Move { get; init; }
+
     public static implicit operator TenantPlan(TenantStep step) => new(step, null);
 
     public static implicit operator TenantPlan(ConditionValue ready) => new(null, ready);

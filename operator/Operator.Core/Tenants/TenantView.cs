@@ -1,6 +1,7 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Tenants;
 
@@ -11,6 +12,21 @@ namespace Operator.Core.Tenants;
 /// </remarks>
 public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string ClusterDomain)
 {
+    /// <summary>The cluster that this view describes.</summary>
+    public TenantClusterReference ClusterRef { get; init; } = Tenant.HostCluster;
+
+    /// <summary>The tenant as seen in <see cref="StoreTenant.PeerCluster"/>, without its Service and Secrets.</summary>
+    public TenantView? Peer { get; init; }
+
+    /// <summary>The link through which a peer receives the tenant, or <c>null</c> if it has none.</summary>
+    public LinkState? Link { get; init; }
+
+    /// <summary>Whether a peer still has the StoreTenant's user after the tenant has been deleted there.</summary>
+    public bool HasUnassignedUser { get; init; }
+
+    /// <summary>Whether a StoreRestore of the tenant is in progress. It is observed only for a move.</summary>
+    public bool HasRestore { get; init; }
+
     /// <summary>The StoreCluster with the spec that is in effect, or <c>null</c> if it was not found.</summary>
     public StoreCluster? Cluster { get; init; }
 
@@ -44,6 +60,11 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
 
     /// <summary>The existing Secrets that have one of the names in <see cref="TenantSecrets.NamesOf"/>.</summary>
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
+
+    public bool IsObserved => Cluster is not null && Failure is null;
+
+    /// <summary>Whether the StoreCluster is known not to exist, or is being deleted.</summary>
+    public bool IsGone => Cluster is null && Failure is null;
 
     public string User => TenantNames.User(Tenant);
 
