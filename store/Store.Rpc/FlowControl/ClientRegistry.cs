@@ -24,6 +24,8 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
 
     public ClientMemory Memory => memory;
 
+    public EndpointConnections Endpoints { get; } = new();
+
     /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
     public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
 
@@ -48,7 +50,15 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
                 connection.Features.Set(client);
                 if (UsesHttp2(listen, connection))
                     connection.Transport = new BackpressureTransport(connection.Transport, client, requests);
-                await next(connection);
+                Endpoints.Add(client);
+                try
+                {
+                    await next(connection);
+                }
+                finally
+                {
+                    Endpoints.Remove(client);
+                }
             }
         );
 

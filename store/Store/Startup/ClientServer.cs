@@ -54,6 +54,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         {
             FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
         };
+        clients.Endpoints.OnPublished(member.Loop.View);
+        member.Loop.Published += clients.Endpoints.OnPublished;
         var endpoints = new TenantEndpoints(
             name => member.Loop.View.Auth.Tenants.WithServerName(name),
             logging.CreateLogger("Store.Listener")
