@@ -68,6 +68,7 @@ public sealed class FieldTests
         ["spec.tenants.allowedNamespaces.selector.matchExpressions"] = nameof(
             TenantPolicyTests.A_selector_works_as_in_Kubernetes
         ),
+        ["spec.tenants.moveNamespaces"] = nameof(MovePlannerTests.A_move_does_not_start_and_reports_its_obstacle),
         ["spec.tenants.maxPerNamespace"] = nameof(
             TenantAbuseTests.Retained_tenants_count_toward_the_maximum_of_a_namespace
         ),

@@ -105,8 +105,22 @@ sealed class SimulatedMembers(
                 method[SimulatedTenants.Service.Length..],
                 body
             ),
+            _ when method.StartsWith(SimulatedMoves.Service, StringComparison.Ordinal) => HandleMoves(
+                process,
+                method[SimulatedMoves.Service.Length..],
+                body
+            ),
             _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
+
+    IMessage HandleMoves(StoreProcess process, string method, byte[] body)
+    {
+        RequireLeader(process);
+        var moves = process.Group.Users.Moves;
+        return method is "Status"
+            ? moves.Reply(store, method, body)
+            : writes.Write($"Move{method}", () => moves.Reply(store, method, body));
+    }
 
     IMessage HandleAuth(StoreProcess process, string method, byte[] body)
     {

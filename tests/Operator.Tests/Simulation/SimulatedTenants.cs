@@ -38,6 +38,14 @@ sealed class SimulatedTenants(SimulatedUsers users)
     public IEnumerable<string> UsersOf(string tenant) =>
         users.Users.Where(user => user.Value.Tenant == tenant).Select(user => user.Key);
 
+    /// <summary>Completes a deletion. The tenant's users remain, without a role.</summary>
+    public void Remove(string name)
+    {
+        All.Remove(name);
+        foreach (var user in UsersOf(name).ToList())
+            users.Users[user] = users.Users[user] with { Tenant = null };
+    }
+
     TenantInfo Find(string name) => All.GetValueOrDefault(name) ?? throw new SimulatedRejection(NotFound, "not found");
 
     TenantResponse Describe(TenantInfo stored)
@@ -100,7 +108,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
         var tenant = Find(name);
         tenant.State = TenantState.Deleting;
         if (tenant.Keys == 0)
-            All.Remove(name);
+            Remove(name);
         return Describe(tenant);
     }
 

@@ -36,6 +36,8 @@ sealed class SimulatedUsers(TimeProvider time)
 
     public SimulatedTenants Tenants => field ??= new(this);
 
+    public SimulatedMoves Moves => field ??= new(this);
+
     /// <summary>Enables authentication.</summary>
     /// <returns>The error message, or <c>null</c> on success.</returns>
     public string? Enable()

@@ -116,6 +116,7 @@ public sealed class TenantPolicyTests
             new()
             {
                 AllowedNamespaces = new() { Names = ["team"], Selector = selector },
+                MoveNamespaces = ["stores"],
             }
         );
         var view = new ClusterView
@@ -127,7 +128,7 @@ public sealed class TenantPolicyTests
         };
         var clients = MemberNetworkPolicy.Build(view, new("operators", [])).Spec.Ingress[^1].FromProperty;
         Assert.Equal(
-            [null, "team", "yes"],
+            [null, "stores", "team", "yes"],
             clients.Select(peer => peer.NamespaceSelector?.MatchLabels.Values.Single())
         );
     }

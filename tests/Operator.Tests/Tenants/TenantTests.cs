@@ -32,7 +32,7 @@ public sealed class TenantTests
         Assert.Equal(["app-tenant.team.svc", "app-tenant.team.svc.cluster.local"], world.Stored.Endpoint.ServerNames);
         Assert.Equal("orders.shop.svc.cluster.local", world.Get<V1Service>("app-tenant")!.Spec.ExternalName);
         Assert.Empty(world.Tenant.Finalizers() ?? []);
-        Assert.Single(writes, write => write.Contains("storetenants", StringComparison.Ordinal));
+        Assert.Equal(2, writes.Count(write => write.Contains("storetenants", StringComparison.Ordinal)));
 
         world.Resync();
         world.Simulation.UpgradeOperators(Simulation.Image);
@@ -176,7 +176,7 @@ public sealed class TenantTests
         if (existing == "Service")
             world.Create(new V1Service { Metadata = Named("app-tenant"), Spec = new() });
         if (existing == "CA")
-            world.Create(new V1Secret { Metadata = Named(TenantNames.CASecret(world.Tenant), Simulation.Namespace) });
+            world.Create(new V1Secret { Metadata = Named(TenantNames.CASecret(world.Tenant, Spec.ClusterRef), Simulation.Namespace) });
 
         var writes = world.WritesDuring(() =>
         {

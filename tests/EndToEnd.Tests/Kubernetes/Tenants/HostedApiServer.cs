@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -33,10 +32,7 @@ sealed class HostedApiServer : IAsyncDisposable
     )
     {
         var token = RandomNumberGenerator.GetHexString(32);
-        // The test cluster's DNS server does not support ExternalName Services.
-        var host = new Uri(endpoint).Host;
-        var alias = $"{{ip: {await ServiceAddress.ResolveAsync(host)}, hostnames: [{host}] }}";
-        await Kubectl.ApplyAsync(Manifests(@namespace, secret, token, alias, [$"--etcd-servers={endpoint}", .. flags]));
+        await Kubectl.ApplyAsync(Manifests(@namespace, secret, token, [$"--etcd-servers={endpoint}", .. flags]));
         var pod = $"pod/{Name}";
         var ready = await Kubectl.TryAsync("wait", "-n", @namespace, pod, "--for=condition=Ready", "--timeout=110s");
         if (ready.ExitCode != 0)
@@ -84,8 +80,8 @@ sealed class HostedApiServer : IAsyncDisposable
             );
 
     /// <summary>Starts a watch, and returns its events, one JSON object per line.</summary>
-    public async Task<StreamReader> WatchAsync(string path) =>
-        new(await http.GetStreamAsync($"{path}?watch=true", Cancellation));
+    public async Task<StreamReader> WatchAsync(string path, long? after = null) =>
+        new(await http.GetStreamAsync($"{path}?watch=true&resourceVersion={after}", Cancellation));
 
     /// <summary>Saves the log in out/test and deletes the pod.</summary>
     public async ValueTask DisposeAsync()
@@ -98,18 +94,23 @@ sealed class HostedApiServer : IAsyncDisposable
     }
 
     /// <exception cref="InvalidOperationException">The API server returned an error.</exception>
-    async Task<JsonElement> SendAsync(HttpMethod method, string path, object? body = null)
+    public async Task<JsonElement> SendAsync(HttpMethod method, string path, object? body = null)
+    {
+        var (code, text) = await TrySendAsync(method, path, body);
+        return code is 200 or 201
+            ? JsonDocument.Parse(text).RootElement
+            : throw new InvalidOperationException($"{method} {path}: {code}: {text}");
+    }
+
+    public async Task<(int Code, string Text)> TrySendAsync(HttpMethod method, string path, object? body)
     {
         using var request = new HttpRequestMessage(method, path);
         request.Content = body is null ? null : JsonContent.Create(body);
         using var response = await http.SendAsync(request, Cancellation);
-        var text = await response.Content.ReadAsStringAsync(Cancellation);
-        return response.StatusCode is HttpStatusCode.OK or HttpStatusCode.Created
-            ? JsonDocument.Parse(text).RootElement
-            : throw new InvalidOperationException($"{method} {path}: {response.StatusCode}: {text}");
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Cancellation));
     }
 
-    static string Manifests(string @namespace, string secret, string token, string hostAlias, string[] flags)
+    static string Manifests(string @namespace, string secret, string token, string[] flags)
     {
         using var signingKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var executable = Shell.Run("sh", "-c", $"readlink -e \"$(command -v {Name})\"").Succeeded().Output.Trim();
@@ -141,7 +142,6 @@ sealed class HostedApiServer : IAsyncDisposable
               restartPolicy: Never
               terminationGracePeriodSeconds: 0
               automountServiceAccountToken: false
-              hostAliases: [{{hostAlias}}]
               containers:
                 - name: {{Name}}
                   image: localhost/store:dev

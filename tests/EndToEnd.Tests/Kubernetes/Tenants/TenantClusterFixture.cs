@@ -115,7 +115,8 @@ public sealed class TenantClusterFixture(KubernetesDemo demo) : IAsyncLifetime
                 var item = await Kubectl.ReadAsync(plural, name, @namespace);
                 return
                     item.TryGetProperty("status", out status)
-                    && status.GetProperty("observedGeneration").GetInt64()
+                    && status.TryGetProperty("observedGeneration", out var observed)
+                    && observed.GetInt64()
                         == item.GetProperty("metadata").GetProperty("generation").GetInt64()
                     && predicate(status)
                     ? null

@@ -29,7 +29,6 @@
 - kind: StoreTenant
   old: {clusterRef: {name: shared}, secret: {name: etcd}}
   spec: {clusterRef: {name: other}, secret: {name: etcd}}
-  rejected: 'clusterRef is immutable'
 - kind: StoreTenant
   old: {clusterRef: {name: shared}, secret: {name: etcd}}
   spec: {clusterRef: {name: shared}, secret: {name: etcd, format: Password}}
