@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: f93a2e54f65aa367
+    storecluster.io/schema-hash: "27f882d2d0159319"
 spec:
   group: storecluster.io
   names:
@@ -1051,6 +1051,19 @@ spec:
                           description: Also allows the namespaces that match this label selector. An empty selector matches all namespaces.
                           nullable: true
                       description: The namespaces whose StoreTenants may use this cluster, in addition to the cluster's own namespace. If a namespace is no longer allowed, its tenants keep their data, but their credentials are revoked.
+                      nullable: true
+                    moveNamespaces:
+                      type: array
+                      items:
+                        type: string
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                            message: must have a valid format, such as stores
+                        maxLength: 63
+                      description: "The namespaces of the StoreClusters to and from which tenants may move, in addition to the cluster's own namespace. Each of the two clusters must list the other's namespace. The target of a move gets root access to the source, so list only namespaces whose administrators you trust with all data. Example: stores."
+                      x-kubernetes-list-type: set
+                      maxItems: 64
                       nullable: true
                     maxPerNamespace:
                       type: integer

@@ -5,7 +5,7 @@ metadata:
   name: storetenants.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "1cca3b0dd032b4b3"
+    storecluster.io/schema-hash: fff5e00d01c4378c
 spec:
   group: storecluster.io
   names:
@@ -29,8 +29,8 @@ spec:
           description: Whether clients can use the tenant
         - name: Cluster
           type: string
-          jsonPath: ".spec.clusterRef.name"
-          description: Name of the StoreCluster
+          jsonPath: ".status.clusterRef.name"
+          description: The StoreCluster that serves the tenant
         - name: Used
           type: string
           jsonPath: ".status.usage.size"
@@ -98,10 +98,7 @@ spec:
                       maxLength: 63
                   required:
                     - name
-                  description: The StoreCluster that hosts the tenant. It must have spec.auth, serve TLS and allow this namespace in spec.tenants. This field is immutable.
-                  x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: clusterRef is immutable; create another StoreTenant and import the data into it
+                  description: The StoreCluster that hosts the tenant. It must have spec.auth, serve TLS and allow this namespace in spec.tenants. Changing this field moves the tenant to that cluster, with the same endpoint and credentials.
                 quota:
                   anyOf:
                     - enum:
@@ -195,6 +192,102 @@ spec:
                   type: integer
                   format: int64
                   description: The generation of the spec that this status describes.
+                clusterRef:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: "Name of the StoreCluster. Example: shared."
+                      pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
+                      maxLength: 40
+                    namespace:
+                      type: string
+                      description: "Namespace of the StoreCluster. If omitted, the namespace of the StoreTenant is used. Example: stores."
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      maxLength: 63
+                  required:
+                    - name
+                  description: The StoreCluster that serves the tenant. It differs from spec.clusterRef until a move has switched over.
+                move:
+                  type: object
+                  properties:
+                    source:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: "Name of the StoreCluster. Example: shared."
+                          pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
+                          maxLength: 40
+                        namespace:
+                          type: string
+                          description: "Namespace of the StoreCluster. If omitted, the namespace of the StoreTenant is used. Example: stores."
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                          maxLength: 63
+                      required:
+                        - name
+                      description: The StoreCluster that the tenant is leaving.
+                    target:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: "Name of the StoreCluster. Example: shared."
+                          pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
+                          maxLength: 40
+                        namespace:
+                          type: string
+                          description: "Namespace of the StoreCluster. If omitted, the namespace of the StoreTenant is used. Example: stores."
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                          maxLength: 63
+                      required:
+                        - name
+                      description: The StoreCluster to which the tenant is moving.
+                    phase:
+                      type: string
+                      description: "The phase of the move. In Copying and SwitchingOver, the move can still be canceled. In Draining, the target serves the tenant, and the source's copy is about to be deleted. One of: Copying, SwitchingOver, Draining, Canceling."
+                      enum:
+                        - Copying
+                        - SwitchingOver
+                        - Draining
+                        - Canceling
+                    phaseTime:
+                      type: string
+                      format: date-time
+                      description: Time at which the phase began. In Draining, it is the time at which the Service pointed to the target.
+                    operation:
+                      type: integer
+                      format: int64
+                      description: Identifies the copy in the target's store. It is set when a switchover is requested.
+                    previousAttempt:
+                      type: integer
+                      format: int64
+                      description: Identifies the target's last switchover attempt before the current one, or is 0 if there was none.
+                    progress:
+                      type: object
+                      properties:
+                        copiedBytes:
+                          type: integer
+                          format: int64
+                          description: Bytes copied so far. Absent once the initial copy is complete.
+                        totalBytes:
+                          type: integer
+                          format: int64
+                          description: The estimated size of the initial copy, in bytes. Absent once that copy is complete.
+                        lagMilliseconds:
+                          type: integer
+                          format: int64
+                          description: How far the target is behind the source, in milliseconds. Absent until the initial copy is complete.
+                        updateTime:
+                          type: string
+                          format: date-time
+                          description: Time at which these values were read.
+                      description: The progress of the replication. It is updated about every five seconds.
+                  required:
+                    - source
+                    - target
+                    - phase
+                  description: The move to another StoreCluster that is in progress, if any.
                 tenantName:
                   type: string
                   description: The tenant's name in the store, for store tenant commands and in the tenant label of metrics.
@@ -271,7 +364,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the tenant. Ready is always present. Reconciling, Stalled and Degraded are present only while True. Degraded means that the tenant uses at least 90% of its quota."
+                  description: "Conditions of the tenant. Ready is always present. Reconciling, Stalled and Degraded are present only while True. During a move, Reconciling or Stalled describes it. Degraded means that the tenant uses at least 90% of its quota."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
