@@ -121,6 +121,23 @@ public sealed class StandbyCommandTests
         await a.Cluster.Root.PutAsync("key");
     }
 
+    [Fact]
+    public async Task Follow_succeeds_although_the_copy_enables_authentication()
+    {
+        await using var primary = await LinkedSite.StartAsync();
+        await using var standby = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+
+        var followed = await ManagedCluster.RunStoreAsync([
+            "standby",
+            "follow",
+            .. primary.AsSource.Split(' '),
+            "--endpoints",
+            standby.Endpoints,
+        ]);
+
+        Assert.Contains("is a standby of", followed.Succeeded().Output, StringComparison.Ordinal);
+    }
+
     /// <summary>The old primary keeps accepting writes until the failover is complete.</summary>
     static async Task<(List<Write> Acknowledged, string Output)> FailOverUnderWritesAsync(
         LinkedSite a,

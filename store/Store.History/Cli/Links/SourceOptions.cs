@@ -14,7 +14,7 @@ static class SourceOptions
     /// </summary>
     static readonly string[] CredentialFiles = (
         "ca.crt tls.crt tls.key username password access-key-id secret-access-key session-token connection-string"
-        + " account-name account-key sas-token encryption-key"
+        + " account-name account-key sas-token encryption.key"
     ).Split(' ');
 
     public static readonly Option<string> Credentials = new("--credentials-dir")
