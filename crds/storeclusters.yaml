@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "27f882d2d0159319"
+    storecluster.io/schema-hash: b1e10ac926d83c93
 spec:
   group: storecluster.io
   names:
@@ -67,6 +67,11 @@ spec:
           type: string
           jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
           description: Whether backups meet the recovery point objective
+          priority: 1
+        - name: Lag
+          type: integer
+          jsonPath: ".status.replication.lagSeconds"
+          description: Replication lag of a standby in seconds
           priority: 1
         - name: Message
           type: string
@@ -962,7 +967,7 @@ spec:
                           maxLength: 253
                       required:
                         - name
-                      description: The Secret in the same namespace that contains the password of the root user (superuserSecret in CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's data with authentication enabled, the Secret must contain the root password of that data.
+                      description: The Secret in the same namespace that contains the password of the root user (superuserSecret in CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's data with authentication enabled, the Secret must contain the root password of that data. On a standby, it must contain the root password of the primary.
                   required:
                     - rootSecretRef
                   description: Enables authentication. Members reject clients until authentication is active. Adding or removing this field triggers a rolling update. Use etcdctl to create additional users and roles.
@@ -1802,6 +1807,287 @@ spec:
                     - rule: "has(self.encryptionKeySecretRef) || (has(self.unencrypted) && self.unencrypted)"
                       message: "backups require encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
                   description: Enables backups, which are taken by an agent in each member's pod. If omitted, no backups are taken.
+                replication:
+                  type: object
+                  properties:
+                    source:
+                      type: object
+                      properties:
+                        endpoints:
+                          type: array
+                          items:
+                            type: string
+                            pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
+                                message: "must have a valid format, such as https://orders.east.example.com:2379"
+                            maxLength: 300
+                          description: "Client URLs of the other cluster, such as https://orders.east.example.com:2379. Do not use a name that moves between the sites."
+                          x-kubernetes-list-type: set
+                          x-kubernetes-validations:
+                            - rule: "size(self) > 0"
+                              message: must list at least one client URL
+                          maxItems: 64
+                          nullable: true
+                        credentialsSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: "Name of an object in the same namespace. Example: payments."
+                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                  message: must have a valid format, such as payments
+                              maxLength: 253
+                          required:
+                            - name
+                          description: "The Secret in the same namespace with the credentials for the endpoints: ca.crt, tls.crt and tls.key for TLS, and username and password for authentication. Without a password, the root password of spec.auth is used. Changes to the Secret take effect without a restart."
+                        backup:
+                          type: object
+                          properties:
+                            s3:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
+                                      message: must have a valid format, such as backups
+                                  maxLength: 63
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                      message: must have a valid format, such as backups/payments
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                      message: "must have a valid format, such as https://minio.example:9000"
+                                  maxLength: 253
+                                region:
+                                  type: string
+                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
+                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
+                                      message: must have a valid format, such as eu-west-1
+                                  maxLength: 63
+                                pathStyle:
+                                  type: boolean
+                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                          message: must have a valid format, such as payments
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
+                                caSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of a Secret in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                          message: must have a valid format, such as payments
+                                      maxLength: 253
+                                    key:
+                                      type: string
+                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                      pattern: "^[-._a-zA-Z0-9]+$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                          message: must have a valid format, such as ca.crt
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
+                                serverSideEncryption:
+                                  type: object
+                                  properties:
+                                    algorithm:
+                                      type: string
+                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
+                                      enum:
+                                        - AES256
+                                        - "aws:kms"
+                                    kmsKeyID:
+                                      type: string
+                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
+                                      pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
+                                          message: must have a valid format, such as alias/backups
+                                      maxLength: 2048
+                                  required:
+                                    - algorithm
+                                  x-kubernetes-validations:
+                                    - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
+                                      message: "kmsKeyID requires algorithm: aws:kms"
+                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
+                              required:
+                                - bucket
+                              description: A bucket in Amazon S3 or in an S3-compatible object store.
+                            azure:
+                              type: object
+                              properties:
+                                container:
+                                  type: string
+                                  description: "Name of the container, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9](-?[a-z0-9])*$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
+                                      message: must have a valid format, such as backups
+                                  maxLength: 63
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                      message: must have a valid format, such as backups/payments
+                                  maxLength: 512
+                                account:
+                                  type: string
+                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
+                                  pattern: "^[a-z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]+$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 24
+                                endpoint:
+                                  type: string
+                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
+                                      message: "must have a valid format, such as https://payments.blob.core.windows.net"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                          message: must have a valid format, such as payments
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                              required:
+                                - container
+                                - credentialsSecretRef
+                              description: A container in Azure Blob Storage.
+                            volume:
+                              type: object
+                              properties:
+                                claimName:
+                                  type: string
+                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as backups
+                                  maxLength: 253
+                              required:
+                                - claimName
+                              description: A volume that every member mounts.
+                          x-kubernetes-validations:
+                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                              message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                          description: The backup location of the primary, for a standby that cannot connect to it.
+                          nullable: true
+                        encryptionKeySecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: "Name of a Secret in the same namespace. Example: payments."
+                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                  message: must have a valid format, such as payments
+                              maxLength: 253
+                            key:
+                              type: string
+                              description: "Key in the Secret that contains the encryption key. Default: key."
+                              pattern: "^[-._a-zA-Z0-9]+$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                  message: must have a valid format, such as key
+                              maxLength: 253
+                          required:
+                            - name
+                          description: The Secret in the same namespace that contains the key to decrypt the backups.
+                      x-kubernetes-validations:
+                        - rule: "has(self.endpoints) != has(self.backup)"
+                          message: a source must set exactly one of 'endpoints' and 'backup'
+                        - rule: "!has(self.backup) || !has(self.backup.volume)"
+                          message: a standby cannot follow backups on a volume; use 's3' or 'azure'
+                        - rule: "!has(self.credentialsSecretRef) || !has(self.backup)"
+                          message: credentialsSecretRef applies to 'endpoints'; set the credentials of a backup location in 's3' or 'azure'
+                        - rule: "!has(self.encryptionKeySecretRef) || has(self.backup)"
+                          message: encryptionKeySecretRef applies only to 'backup'; remove it
+                      description: The cluster at the other site. An empty cluster becomes its standby. A cluster that has data remains the primary, and becomes the standby when the source is promoted. Changes do not restart the members.
+                      nullable: true
+                    promotion:
+                      type: object
+                      properties:
+                        epoch:
+                          type: integer
+                          format: int64
+                          description: The epoch that the promotion starts, such as 1. It must be status.replication.epoch plus one. A value that is left in the spec therefore cannot promote the cluster again after it has stepped down.
+                          minimum: 1
+                          maximum: 1000000
+                        mode:
+                          type: string
+                          description: "Switchover fences the primary first, and loses no writes. Failover does the same if it can, and otherwise promotes the standby without the primary's latest writes. Isolate the primary before a failover. One of: Switchover, Failover. Default: Switchover."
+                          enum:
+                            - Switchover
+                            - Failover
+                      required:
+                        - epoch
+                      description: Promotes this standby to primary, once. Removing the field cancels a switchover that has not completed, and has no effect afterward.
+                    rejoin:
+                      type: object
+                      properties:
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The revision of the data to discard, from status.replication.revision, such as 120000. No data is discarded at any other revision, or while the cluster has not diverged.
+                          minimum: 1
+                          maximum: 9000000000000000000
+                      required:
+                        - revision
+                      description: Discards all data of a cluster that has diverged from the source, and copies the source again. List the lost writes first.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.promotion) || !has(self.source) || !has(self.source.backup) || (has(self.promotion.mode) && self.promotion.mode == 'Failover')"
+                      message: a standby that follows a backup location cannot fence the primary; stop the primary and set promotion.mode to Failover, or set source.endpoints for a switchover
+                    - rule: "!has(self.rejoin) || has(self.source)"
+                      message: rejoin copies the source again, so it requires source
+                  description: Makes the cluster a standby of a cluster at another site, and controls switchover, failover and failback (replica in CloudNativePG).
+                  nullable: true
                 spread:
                   type: array
                   items:
@@ -5130,7 +5416,7 @@ spec:
                   description: The generation of the spec that this status describes.
                 phase:
                   type: string
-                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting. Automation should read conditions."
+                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Fenced, Invalid or Deleting. Automation should read conditions."
                 operator:
                   type: string
                   description: The operator installation that manages this cluster, identified by the namespace and name of its Lease, such as store-system/store-operator. If there are several installations, each namespace is managed by only one of them.
@@ -5461,6 +5747,73 @@ spec:
                           description: The Secret with ca.crt, ca.key, tls.crt and tls.key.
                       description: The values for a Kamaji DataStore. Present if spec.tenants.dataStoreSecret is set.
                   description: A summary of the tenants. Present if spec.tenants is set or the store has tenants.
+                replication:
+                  type: object
+                  properties:
+                    role:
+                      type: string
+                      description: Primary, Standby or Fenced. A standby serves only serializable reads and watches. A fenced cluster is a former primary that serves no keys.
+                    epoch:
+                      type: integer
+                      format: int64
+                      description: The number of promotions in the history of the data. It is unrelated to status.epoch.
+                    stage:
+                      type: string
+                      description: Pending until a new standby has reached its source, and then Copying, Following or SwitchingOver. It is Monitoring while a primary or fenced cluster watches its source for a promotion.
+                    revision:
+                      type: integer
+                      format: int64
+                      description: The cluster's revision. On a standby, this is the last replicated revision. Absent on a healthy primary.
+                    revisionTime:
+                      type: string
+                      format: date-time
+                      description: Time at which the primary wrote the last replicated revision.
+                    lagSeconds:
+                      type: integer
+                      format: int64
+                      description: Replication lag in seconds. A failover would lose at most the writes of this period.
+                    copiedBytes:
+                      type: integer
+                      format: int64
+                      description: Number of bytes that have been copied, while the stage is Copying.
+                    totalBytes:
+                      type: integer
+                      format: int64
+                      description: Estimated size of the copy in bytes, while the stage is Copying.
+                    problem:
+                      type: string
+                      description: The problem that blocks replication, such as SourceUnreachable. The ReplicationReady condition explains it.
+                    divergedAfter:
+                      type: integer
+                      format: int64
+                      description: The last revision that a diverged cluster has in common with the new primary. Later writes were lost.
+                    lastFailover:
+                      type: object
+                      properties:
+                        epoch:
+                          type: integer
+                          format: int64
+                          description: The epoch that the failover started.
+                        time:
+                          type: string
+                          format: date-time
+                          description: Time of the failover.
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The last revision that was replicated before the failover. Later writes of the former primary were lost.
+                        revisionTime:
+                          type: string
+                          format: date-time
+                          description: Time at which the former primary wrote that revision.
+                      description: The latest failover in the history of the data.
+                    observationTime:
+                      type: string
+                      format: date-time
+                      description: Time at which these values were observed. Unless other fields change, progress and lag are updated at most every 30 seconds.
+                  required:
+                    - role
+                  description: The cluster's role and the progress of replication. Present if the cluster is or was part of a standby pair.
                 etcd:
                   type: object
                   properties:
@@ -5596,7 +5949,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set, and ReplicationReady if status.replication is present. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -9,6 +9,8 @@ spec: {}
 #    client: { mode: Plaintext }
 #  auth:
 #    rootSecretRef: { name: "{{ .Release.Name }}-etcd", key: etcd-root-password }
+#  replication:
+#    source: { endpoints: ["https://etcd.east.example.com:2379"], credentialsSecretRef: { name: east-client } }
 
 # StoreBackupSchedules by name. Each value is the spec of a schedule without clusterRef. Requires spec.backup.
 backupSchedules: {}

@@ -14,6 +14,7 @@ public sealed record AuthSpec
             + " CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the"
             + " cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's"
             + " data with authentication enabled, the Secret must contain the root password of that data."
+            + " On a standby, it must contain the root password of the primary."
     )]
     public required SecretKeyReference RootSecret { get; init; }
 }
@@ -49,4 +50,8 @@ public sealed record AuthStatus
             + " until both have been applied."
     )]
     public string? AgentLogin { get; init; }
+
+    [JsonPropertyName("epoch")]
+    [Doc("The replication epoch to which the other fields apply. Absent until the first promotion.")]
+    public long? Epoch { get; init; }
 }

@@ -19,6 +19,13 @@ public sealed record BackupTargetSpec
     [Doc("A volume that every member mounts.")]
     public VolumeTargetSpec? Volume { get; init; }
 
+    /// <summary>The location in an object store, such as s3://bucket/prefix, or <c>null</c> for a volume.</summary>
+    [JsonIgnore]
+    public string? Url =>
+        S3 is not null ? $"s3://{S3.Bucket}/{S3.Prefix}".TrimEnd('/')
+        : Azure is not null ? $"azblob://{Azure.Container}/{Azure.Prefix}".TrimEnd('/')
+        : null;
+
     /// <summary>
     /// Trims leading and trailing slashes. Returns <c>null</c> for an empty string, which Helm templates produce for
     /// unset values.
@@ -28,6 +35,13 @@ public sealed record BackupTargetSpec
 
 public sealed record S3TargetSpec
 {
+    public static readonly IReadOnlyList<string> CredentialKeys =
+    [
+        "access-key-id",
+        "secret-access-key",
+        "session-token",
+    ];
+
     [Doc("Name of the bucket, which must already exist.")]
     [Pattern("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", "backups", MaxLength = 63)]
     public required string Bucket { get; init; }
@@ -99,6 +113,14 @@ public sealed record ServerSideEncryptionSpec
 
 public sealed record AzureTargetSpec
 {
+    public static readonly IReadOnlyList<string> CredentialKeys =
+    [
+        "connection-string",
+        "account-name",
+        "account-key",
+        "sas-token",
+    ];
+
     [Doc("Name of the container, which must already exist.")]
     [Pattern("^[a-z0-9](-?[a-z0-9])*$", "backups", MaxLength = 63)]
     public required string Container { get; init; }

@@ -75,6 +75,10 @@ public sealed record JournalStatus
     [Doc("Present while the operator manages authentication, and until it has finished disabling authentication.")]
     public AuthStatus? Auth { get; init; }
 
+    [JsonPropertyName("promotion")]
+    [Doc("The progress of spec.replication.promotion.")]
+    public PromotionStatus? Promotion { get; init; }
+
     [JsonPropertyName("monitored")]
     [Doc("True if a PodMonitor may exist for this cluster.")]
     public bool? Monitored { get; init; }

@@ -53,5 +53,6 @@ public static class Troubleshooting
         Storage = $"{Page}#storage",
         Security = $"{Page}#secrets-certificates-and-authentication",
         Tenants = $"{Page}#tenants",
+        Standby = $"{Page}#standby-clusters",
         Backups = $"{Page}#backups-restores-and-migration";
 }

@@ -50,6 +50,13 @@ namespace Operator.Api;
     Description = "Whether backups meet the recovery point objective",
     Priority = 1
 )]
+[PrinterColumn(
+    "Lag",
+    "integer",
+    ".status.replication.lagSeconds",
+    Description = "Replication lag of a standby in seconds",
+    Priority = 1
+)]
 [PrinterColumn("Message", "string", ".status.conditions[0].message", Description = "Details", Priority = 1)]
 [Cel(
     "size(self.metadata.name) <= 40",

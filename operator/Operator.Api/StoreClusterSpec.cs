@@ -105,6 +105,12 @@ public sealed record StoreClusterSpec
     public BackupSpec? Backup { get; init; }
 
     [Doc(
+        "Makes the cluster a standby of a cluster at another site, and controls switchover, failover and failback"
+            + " (replica in CloudNativePG)."
+    )]
+    public ReplicationSpec? Replication { get; init; }
+
+    [Doc(
         "The node labels over which members are spread. Zones (topology.kubernetes.io/zone) and nodes"
             + " (kubernetes.io/hostname) default to the Preferred mode. Add an entry to change their mode or to spread"
             + " over another label, such as {key: example.com/rack, mode: Required}."

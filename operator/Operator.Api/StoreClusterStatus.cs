@@ -11,8 +11,8 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded,"
-            + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting."
-            + " Automation should read conditions."
+            + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Fenced,"
+            + " Invalid or Deleting. Automation should read conditions."
     )]
     public string? Phase { get; init; }
 
@@ -103,6 +103,11 @@ public sealed record StoreClusterStatus
     [Doc("A summary of the tenants. Present if spec.tenants is set or the store has tenants.")]
     public TenantsStatus? Tenants { get; init; }
 
+    [Doc(
+        "The cluster's role and the progress of replication. Present if the cluster is or was part of a standby pair."
+    )]
+    public StandbyStatus? Replication { get; init; }
+
     [Doc("Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.")]
     public EtcdStatus? Etcd { get; init; }
 
@@ -127,7 +132,7 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth"
-            + " is set and BackupReady if spec.backup is set."
+            + " is set, BackupReady if spec.backup is set, and ReplicationReady if status.replication is present."
             + " Reconciling, Stalled, Degraded and UpdatePending are present only while True."
     )]
     [ListMap("type")]
@@ -233,6 +238,14 @@ public sealed record StoreClusterStatus
     {
         get => Journal?.Auth;
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { Auth = value });
+    }
+
+    /// <inheritdoc cref="JournalStatus.Promotion"/>
+    [JsonIgnore]
+    public PromotionStatus? Promotion
+    {
+        get => Journal?.Promotion;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Promotion = value });
     }
 }
 

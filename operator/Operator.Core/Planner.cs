@@ -7,6 +7,7 @@ using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Monitoring;
 using Operator.Core.Network;
+using Operator.Core.Replication;
 using Operator.Core.Restore;
 using Operator.Core.Rollout;
 using Operator.Core.Storage;
@@ -38,6 +39,7 @@ public static class Planner
         new BootstrapFeature(),
         new RestoreFeature(),
         new MigrationFeature(),
+        new ReplicationFeature(),
     ];
 
     public static Diagnosis Diagnose(ClusterView view)

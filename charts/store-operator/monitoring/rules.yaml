@@ -8,8 +8,8 @@ groups:
     rules:
       - alert: StoreClusterUnavailable
         # A cluster that is Ready but not Available was stopped on purpose, for example with spec.suspend. A cluster
-        # without an ID is still bootstrapping.
-        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""}
+        # without an ID is still bootstrapping. StoreReplicationCopySlow covers a standby that is copying its source.
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""} unless on (namespace, cluster) storecluster_replication_copying{tenant=""} == 1
         for: 2m
         labels:
           severity: critical
@@ -385,6 +385,60 @@ groups:
             History is removed before half of its retention period has passed, so older changes can be undone only from
             backups. Reduce the write rate, or increase --history-retention-bytes.
           runbook_url: operator/docs/runbooks.md#storeundowindowshort
+  - name: store-replication
+    # All members of the target report the same values. The tenant label is empty unless a tenant is moving.
+    rules:
+      - alert: StoreReplicationLagging
+        expr: max by (job, tenant) (storecluster_replication_lag_seconds{job=~"etcd/.*"}) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Replication to {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} is
+            {{ $value | humanizeDuration }} behind.
+          description: >-
+            A failover would lose the writes of this period, and a tenant move cannot finish. Check the source, the
+            network between the clusters, and the disks of the target.
+          runbook_url: operator/docs/runbooks.md#storereplicationlagging
+      - alert: StoreReplicationBlocked
+        expr: max by (job, tenant, reason) (storecluster_replication_blocked{job=~"etcd/.*"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Replication to {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} is blocked by
+            {{ $labels.reason }}.
+          description: >-
+            The link retries automatically. Check the status of the StoreCluster or StoreTenant, or run "store standby
+            status", for the cause and the remedy.
+          runbook_url: operator/docs/runbooks.md#storereplicationblocked
+      - alert: StoreReplicationCopySlow
+        expr: max by (job, tenant) (storecluster_replication_copying{job=~"etcd/.*"}) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} has been copying its source for an
+            hour.
+          description: >-
+            A standby cannot be promoted until its copy is complete. Check that the number of copied bytes in the status
+            is increasing.
+          runbook_url: operator/docs/runbooks.md#storereplicationcopyslow
+      - alert: StoreSwitchoverStuck
+        expr: max by (job, tenant) (storecluster_replication_switching_over{job=~"etcd/.*"}) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            The switchover to {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} is not completing.
+          description: >-
+            The source may be fenced, so that neither cluster accepts writes. Restore the connection between the
+            clusters, or cancel the switchover.
+          runbook_url: operator/docs/runbooks.md#storeswitchoverstuck
   - name: store-backup
     # Every backup agent reports on the whole backup target, so the expressions use the best value across agents. Agents
     # use the separate job backup/NAMESPACE/CLUSTER, because the etcd mixin counts every target of an etcd job as a
@@ -433,7 +487,8 @@ groups:
             condition. The backup agents continue to take their automatic backups.
           runbook_url: operator/docs/runbooks.md#storebackupschedulestopped
       - alert: StoreBackupMissing
-        expr: max by (namespace, cluster) (store_backup_full_backups) == 0
+        # On a standby with authentication, backups are paused and the BackupReady condition is Unknown.
+        expr: max by (namespace, cluster) (store_backup_full_backups) == 0 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
         for: 1h
         labels:
           severity: critical
@@ -442,7 +497,7 @@ groups:
           description: The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
           runbook_url: operator/docs/runbooks.md#storebackupmissing
       - alert: StoreBackupFailing
-        expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
+        expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
         for: 10m
         labels:
           severity: warning
@@ -479,7 +534,7 @@ groups:
             be restorable, and "store snapshot restore" reports which one.
           runbook_url: operator/docs/runbooks.md#storebackupverificationfailed
       - alert: StoreBackupVerificationOverdue
-        expr: time() - max by (namespace, cluster) (store_backup_verification_timestamp_seconds) > 10 * 86400
+        expr: time() - max by (namespace, cluster) (store_backup_verification_timestamp_seconds) > 10 * 86400 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
         for: 1h
         labels:
           severity: warning

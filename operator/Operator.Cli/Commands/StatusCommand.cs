@@ -36,6 +36,11 @@ static class StatusCommand
             Terminal.Print($"Endpoints: {string.Join(' ', endpoints)}");
         if (status.ClientSecretName is { } secret)
             Terminal.Print($"Client certificate: Secret {secret}");
+        if (status.Replication is { Epoch: { } epoch } replication)
+            Terminal.Print(
+                $"Replication: {replication.Role} in epoch {epoch}"
+                    + (replication.LagSeconds is { } lag ? $", {lag} s behind at revision {replication.Revision}" : "")
+            );
         if (status.Tenants is { } tenants)
             Terminal.Print(
                 $"Tenants: {tenants.Count}, with quotas of {tenants.CommittedBytes >> 20} MiB in total; the cluster's"

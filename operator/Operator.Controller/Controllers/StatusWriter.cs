@@ -5,6 +5,7 @@ using Operator.Controller.Instrumentation;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Auth;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Controller.Controllers;
 
@@ -68,6 +69,26 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)
             events.Record(cluster, AuthReasons.AuthDisabled, "authentication is disabled");
+        if (Changed(cluster, status, ConditionTypes.ReplicationReady) is { Status: not "Unknown" } replication)
+            RecordEvents(cluster, replication);
+        if (
+            status.Replication is { Role: StandbyStatus.Primary } promoted
+            && promoted.Epoch > cluster.Status?.Replication?.Epoch
+        )
+            RecordPromotion(cluster, promoted);
+    }
+
+    void RecordPromotion(StoreCluster cluster, StandbyStatus status)
+    {
+        if (status.LastFailover is { } failover && failover.Epoch == status.Epoch)
+            events.Record(
+                cluster,
+                ReplicationReasons.FailedOver,
+                $"failed over to epoch {status.Epoch}; writes after revision {failover.Revision}"
+                    + $"{(failover.RevisionTime is { } time ? $" ({time:u})" : "")} were not replicated"
+            );
+        else
+            events.Record(cluster, ReplicationReasons.Promoted, $"the cluster is the primary in epoch {status.Epoch}");
     }
 
     void RecordEvents(StoreCluster cluster, V1Condition condition) =>

@@ -8,6 +8,7 @@ using Operator.Controller.Observers;
 using Operator.Core.Auth;
 using Operator.Core.Membership;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Operator.Core.Restore;
 using Operator.Core.Tenants;
 using Operator.Core.Workload;
@@ -29,6 +30,7 @@ sealed class Executor(
     readonly DriftReporter drift = new(events);
     readonly MemberExecutor membership = new(members, tokens);
     readonly AuthExecutor auth = new(members, authentication, tokens);
+    readonly ReplicationExecutor replication = new(new(api, members, authentication));
 
     public Task<ReconcileError?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
     {
@@ -38,6 +40,7 @@ sealed class Executor(
         {
             MemberChange change => membership.ExecuteAsync(view, change, cancellation),
             AuthChange change => auth.ExecuteAsync(writer, change, cancellation),
+            ReplicationChange change => replication.ExecuteAsync(writer, change, cancellation),
             TenantsChange change => ChangeTenantsAsync(tenants.Connect(view.Cluster, cancellation), change),
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),

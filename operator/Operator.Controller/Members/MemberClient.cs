@@ -53,7 +53,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     public MemberEndpoint? TrustedVoterOf(ClusterView view) =>
         view
             .Reports.Where(report =>
-                report.Value is { Leader: not 0, Learner: false } && view.Auth?.Agrees(report.Key) == true
+                report.Value is { Leader: not 0, Learner: false } && view.Auth?.Agrees(report.Key) != false
             )
             .OrderByDescending(report => report.Value.Leader == report.Value.MemberId)
             .ThenBy(report => report.Key.Number)

@@ -12,7 +12,7 @@ namespace Operator.Controller.Members;
 sealed class ReplicationClient(MemberSession member)
 {
     /// <summary>Long enough for the member to give up on an unreachable source and report the cause.</summary>
-    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(25);
 
     /// <summary>Returns either the state or an error.</summary>
     public Task<(ReplicationState? State, MemberError? Error)> StatusAsync() =>
@@ -88,6 +88,7 @@ sealed class ReplicationClient(MemberSession member)
             Tenant = status.Tenant,
             Id = link.Id,
             SourceUrls = [.. link.Source?.Urls ?? []],
+            SourceVersion = link.Source?.Version ?? "",
             Goal = Convert<LinkGoal>(link.Intent),
             Attempt = link.Attempt,
             IsFencing = link.IsFencing,

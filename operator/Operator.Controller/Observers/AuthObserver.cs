@@ -4,6 +4,7 @@ using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
 using Operator.Core.Auth;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Controller.Observers;
 
@@ -135,7 +136,12 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
                 && (await members.Users(first, login.Token, cancellation).RolesAsync(client))?.Contains(
                     SystemUser.ReadWriteRole
                 ) == false,
-            Agents = await ObserveAgentAccessAsync(cluster, secrets.Agents, isOn ? trusted : [], cancellation),
+            Agents = await ObserveAgentAccessAsync(
+                cluster,
+                secrets.Agents,
+                isOn && cluster.IsPrimary ? trusted : [],
+                cancellation
+            ),
         };
     }
 

@@ -37,6 +37,7 @@ sealed class Observer(
     readonly PodMonitorObserver monitors = new(api);
     readonly ReferencedSecretObserver referencedSecrets = new(api);
     readonly VolumeAffinityObserver volumeAffinity = new(api);
+    readonly ReplicationObserver replication = new(api, members, authentication);
     readonly TenantsObserver tenants = new(api, caches, members, hosts);
 
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
@@ -124,6 +125,7 @@ sealed class Observer(
             observed = observed.With(
                 await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
             );
+        observed = await replication.AddToAsync(observed, cancellation);
         observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
         return observed
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })

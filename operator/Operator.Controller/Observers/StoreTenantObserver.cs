@@ -4,6 +4,7 @@ using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Operator.Core.Tenants;
 
 namespace Operator.Controller.Observers;
@@ -106,7 +107,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         if (view.Failure is not null || !cluster.Spec.IsAuthRequested)
             return view;
         if (hosts.Connect(cluster, cancellation) is not { } client)
-            return Unavailable(view);
+            return cached.IsPrimary ? Unavailable(view) : Unavailable(view, "it is not the primary");
         var (stored, error) = await client.GetAsync(tenant.StoreName);
         return error is null ? view with { Stored = stored } : Unavailable(view);
     }

@@ -6,6 +6,7 @@ using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
 using Operator.Core.Auth;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Operator.Core.Tenants;
 
 namespace Operator.Controller.Observers;
@@ -34,7 +35,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
     {
         var cluster = view.Cluster;
         if (
-            view.Auth is not { Enabled: true, AuthenticatedAs: not LoginUser.None }
+            view is not { IsPrimary: true, Auth: { Enabled: true, AuthenticatedAs: not LoginUser.None } }
             || members.TrustedVoterOf(view) is not { } member
             || await hosts.Connect(cluster, member, cancellation).ListAsync() is not var (summary, tenants)
         )
@@ -91,6 +92,8 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         foreach (var (key, tenant) in candidates.Take(MaxLookups))
         {
             last = tenant.Name;
+            if (await IsManagedElsewhereAsync(view, tenant, cancellation))
+                continue;
             var (live, error) = await api.GetAsync<StoreTenant>(key, cancellation);
             if (error is { NotFound: true } || await IsWithdrawnAsync(view.Cluster, key.Namespace, cancellation))
                 orphans.AddRange(tenant.ManagedUsers);
@@ -110,6 +113,18 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         resource is { Metadata.DeletionTimestamp: null } && cluster.IsClusterOf(resource)
             ? tenant.ManagedUsers.Except([TenantNames.User(resource)])
             : tenant.ManagedUsers;
+
+    /// <summary>
+    /// Returns whether a tenant may have been replicated from another site, where its StoreTenant is. Its clients must
+    /// keep working after a promotion. This cluster has a CA for every tenant that it has served a StoreTenant for.
+    /// </summary>
+    async Task<bool> IsManagedElsewhereAsync(ClusterView view, TenantRecord tenant, CancellationToken cancellation)
+    {
+        if ((view.Replication?.Epoch ?? view.Status.Replication?.Epoch) is not > 0)
+            return false;
+        var ca = new ObjectKey(view.Namespace, TenantNames.CASecretIn(view.Name, tenant.Name));
+        return (await api.GetAsync<V1Secret>(ca, cancellation)).Value is null;
+    }
 
     async Task<bool> IsWithdrawnAsync(StoreCluster cluster, string @namespace, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Auth;
 
@@ -29,6 +30,8 @@ static class AuthReadyCondition
                     ? "cannot read the authentication state from a quorum of members"
                     : "the cluster is not bootstrapped yet"
             );
+        if (!view.IsPrimary)
+            return StandbyAuth.Evaluate(view, auth);
         if (!view.Spec.IsAuthRequested)
             return ConditionValue.False(
                 AuthReasons.DisablingAuth,

@@ -18,6 +18,7 @@ public static class AuthReasons
         BackupRoleUnknown = Reason.Named(),
         LockedOut = Reason.Named(),
         OperatorSecretUnreadable = Reason.Named(),
+        PrimaryAuthDiffers = Reason.Named(),
         RootPasswordUnusable = Reason.Named(),
         RootSecretKeyMissing = Reason.Named(),
         RootSecretMissing = Reason.Named(),

@@ -1,4 +1,5 @@
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Auth;
 
@@ -43,6 +44,10 @@ static class AuthRules
             return auth.IsLockedOut
                 ? new Decision.Halt(AuthReasons.LockedOut, LockedOutMessage(diagnosis.View, auth))
                 : null;
+        if (!diagnosis.View.IsPrimary)
+            return StandbyAuth.Reconcile(diagnosis.View, auth);
+        if (diagnosis.View is { Status.Auth: { } status, Replication.Epoch: var epoch } && epoch != (status.Epoch ?? 0))
+            return new ForgetPasswords(epoch);
         // Renew the login before checking the root Secret. If all Secrets were deleted, the current session is the only
         // way to set the passwords.
         if (
@@ -152,9 +157,10 @@ static class AuthRules
 
     public static string LockedOutMessage(ClusterView view, AuthObservation auth)
     {
+        var password = view.IsPrimary ? "the current root password" : "the root password of the primary";
         var remedy = view.Spec.Auth?.RootSecret is { } secret
-            ? $"store the current root password in key {secret.Key} of Secret {secret.Name}"
-            : "set spec.auth.rootSecretRef to a Secret that contains the current root password";
+            ? $"store {password} in key {secret.Key} of Secret {secret.Name}"
+            : $"set spec.auth.rootSecretRef to a Secret that contains {password}";
         return $"authentication is enabled, and the members reject the credentials of both {SystemUser.Operator.User}"
             + $" and root; {remedy}{(auth.Root is { Version: null, Message: { } detail } ? $" ({detail})" : "")}";
     }

@@ -48,6 +48,18 @@ public sealed record RestoreLogin() : AuthChange($"restoring the user {SystemUse
 public sealed record RenewLogin()
     : AuthChange($"setting the password of {SystemUser.Operator.User} from its new Secret");
 
+/// <summary>
+/// Makes the operator verify its passwords again after a promotion, because the previous primary may have changed them.
+/// </summary>
+public sealed record ForgetPasswords(long Epoch) : Step.Journal("verifying the passwords after a promotion")
+{
+    public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
+        status with
+        {
+            Auth = new AuthStatus { Epoch = Epoch },
+        };
+}
+
 public sealed record SetRootPassword() : AuthChange("setting the root password from its Secret");
 
 public sealed record RecordRootPassword(string Version) : Step.Journal("setting the root password from its Secret")

@@ -16,16 +16,7 @@ namespace Operator.Core.Backup;
 sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyReference? Key)
 {
     /// <summary>The backup location, such as s3://bucket/prefix or the mount path of the volume.</summary>
-    public string Location =>
-        Target switch
-        {
-            { S3: { } bucket } => $"s3://{bucket.Bucket}{PrefixPath(bucket.Prefix)}",
-            { Azure: { } container } => $"azblob://{container.Container}{PrefixPath(container.Prefix)}",
-            _ => $"{DirectoryPath}/volume",
-        };
-
-    static readonly string[] S3Keys = ["access-key-id", "secret-access-key", "session-token"];
-    static readonly string[] AzureKeys = ["connection-string", "account-name", "account-key", "sas-token"];
+    public string Location => Target.Url ?? $"{DirectoryPath}/volume";
 
     public IEnumerable<string> Arguments()
     {
@@ -81,7 +72,11 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
     public IEnumerable<V1Volume> Volumes()
     {
         if (Credentials is { } credentials)
-            yield return Secret($"{Name}-credentials", credentials.Name, Target.S3 is null ? AzureKeys : S3Keys);
+            yield return Secret(
+                $"{Name}-credentials",
+                credentials.Name,
+                Target.S3 is null ? AzureTargetSpec.CredentialKeys : S3TargetSpec.CredentialKeys
+            );
         if (Target.S3?.CASecret is { } ca)
             yield return Secret($"{Name}-ca", ca.Name, ca.Key);
         if (Target.Volume is { } volume)
@@ -95,8 +90,6 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
     }
 
     LocalReference? Credentials => Target.S3?.CredentialsSecret ?? Target.Azure?.CredentialsSecret;
-
-    static string PrefixPath(string? prefix) => prefix is null ? "" : $"/{prefix}";
 
     string DirectoryPath => $"/etc/store/{Name}";
 

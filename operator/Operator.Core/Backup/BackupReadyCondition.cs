@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Backup;
 
@@ -25,6 +26,11 @@ static class BackupReadyCondition
             return view.Backup.SecretErrors is [var first, ..] errors
                 ? ConditionValue.False(first.Reason, SpecValidation.Combine(errors.Select(error => error.Message))!)
                 : ConditionValue.Unknown(Reason.Bootstrapping, "the cluster has not bootstrapped yet");
+        if (view.Cluster.AreBackupsPaused)
+            return ConditionValue.Unknown(
+                ReplicationReasons.Standby,
+                "with authentication, backups are taken only while the cluster is the primary"
+            );
         var (rpo, hasReports) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
         // If no agent responds, existing backups remain valid, but the operator cannot determine whether new backups
         // are being taken.

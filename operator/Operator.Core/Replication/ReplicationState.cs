@@ -20,6 +20,9 @@ public sealed record ReplicationState(StoreRole Role)
     /// <summary>The last revision in common with the promoted cluster, if this cluster has later ones.</summary>
     public long? DivergedAfter { get; init; }
 
+    /// <summary>Whether the cluster has writes that its source or the promoted cluster lacks.</summary>
+    public bool HasDiverged => DivergedAfter is not null || Link?.Problem?.Kind == LinkProblemKind.Diverged;
+
     /// <summary>The number of promotions.</summary>
     public long Epoch => Promotions.Count > 0 ? Promotions[^1].Epoch : 0;
 }
@@ -45,6 +48,10 @@ public sealed record LinkState(LinkPhase Phase)
     public ulong Id { get; init; }
 
     public IReadOnlyList<string> SourceUrls { get; init; } = [];
+
+    /// <summary>The version that the source was sent with. It is empty for a link from the CLI.</summary>
+    public string SourceVersion { get; init; } = "";
+
     public LinkGoal Goal { get; init; }
 
     /// <summary>Identifies the latest request for a switchover. It is 0 if there has been none.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Restore;
 
@@ -56,6 +57,9 @@ static class RestorePlan
                 + $" spec.bootstrap.restore";
         if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.Restoration is null))
             return $"StoreCluster {spec.Cluster} has not bootstrapped yet";
+        if (!cluster.IsPrimary)
+            return $"StoreCluster {spec.Cluster} is not the primary, and a restore would make it a second one;"
+                + " promote it first, or restore the primary";
         if (context.OtherRestore is { } other)
             return OtherRestoreMessage(spec, other);
         if (CheckNotStopped(cluster) is { } stopped)

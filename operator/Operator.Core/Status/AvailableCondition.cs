@@ -2,6 +2,7 @@ using Operator.Api;
 using Operator.Core.Auth;
 using Operator.Core.Model;
 using Operator.Core.Network;
+using Operator.Core.Replication;
 using Operator.Core.Storage;
 
 namespace Operator.Core.Status;
@@ -16,6 +17,9 @@ static class AvailableCondition
     {
         if (
             diagnosis.View.Auth?.Enabled == false
+            // A new standby gets its users with the copy, which the ReplicationReady condition reports.
+            && diagnosis.View
+                is { AwaitsLink: false, Replication: null or { Link: null or { Phase: not LinkPhase.Copying } } }
             && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec))
             && AuthReadyCondition.Evaluate(diagnosis) is { } auth
         )

@@ -6,6 +6,7 @@ using Operator.Core.Lifecycle;
 using Operator.Core.Membership;
 using Operator.Core.Migration;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Operator.Core.Storage;
 using Operator.Core.Workload;
 
@@ -37,7 +38,7 @@ static class ReadyCondition
                 : AvailableCondition.Evaluate(diagnosis) is { Status: not "True" } outage
                     ? Unavailable(diagnosis, outage)
                 : view.Spec.Paused ? Paused(diagnosis, plan)
-                : Membership(diagnosis, plan) ?? Templates(diagnosis, plan)
+                : Membership(diagnosis, plan) ?? ReplicationReadyCondition.Missing(view) ?? Templates(diagnosis, plan)
             );
     }
 

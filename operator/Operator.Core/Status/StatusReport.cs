@@ -3,6 +3,7 @@ using Operator.Api;
 using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Network;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Status;
 
@@ -71,11 +72,15 @@ public static class StatusReport
             Message = BoundedText.Truncate(blocked.Message!),
         };
 
-    static ConditionValue Available(Diagnosis diagnosis) =>
-        diagnosis.View is { Spec.Suspend: true, Membership: null }
-            ? ConditionValue.False(Reason.Suspended, "spec.suspend is set")
-        : QuorumLoss.Describe(diagnosis) is { } lost ? ConditionValue.False(Reason.QuorumLost, lost)
-        : AvailableCondition.Evaluate(diagnosis);
+    static ConditionValue Available(Diagnosis diagnosis)
+    {
+        if (diagnosis.View is { Spec.Suspend: true, Membership: null })
+            return ConditionValue.False(Reason.Suspended, "spec.suspend is set");
+        if (QuorumLoss.Describe(diagnosis) is { } lost)
+            return ConditionValue.False(Reason.QuorumLost, lost);
+        var quorum = AvailableCondition.Evaluate(diagnosis);
+        return quorum.Status == "True" ? ReplicationReadyCondition.Availability(diagnosis.View) ?? quorum : quorum;
+    }
 
     static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
         ready.Reason switch
@@ -85,6 +90,7 @@ public static class StatusReport
             var reason when reason.IsAnyOf(Reason.Deleting, Reason.RolledBack) => $"{reason}",
             _ when diagnosis.View.Spec.Paused => "Paused",
             var reason when reason.IsAnyOf(Reason.QuorumLost, Reason.NoQuorum) => "Unavailable",
+            _ when diagnosis.View.Replication?.Role == StoreRole.Fenced => "Fenced",
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
             var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => $"{reason}",
             var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.Restoring, Reason.Updating) => $"{reason}",
@@ -96,7 +102,7 @@ public static class StatusReport
                 when reason.IsAnyOf(Reason.Scaling, Reason.AddingMember, Reason.RemovingMember, Reason.Replacing) =>
                 "Scaling",
             _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
-            _ => "Running",
+            _ => diagnosis.View.IsPrimary ? "Running" : "Standby",
         };
 
     /// <summary>

@@ -52,7 +52,9 @@ public static class TenantNames
     /// Returns the name of the Secret with the tenant's CA and server certificate, in the cluster's namespace.
     /// </summary>
     public static string CASecret(StoreTenant tenant, TenantClusterReference cluster) =>
-        $"{cluster.Name}-tenant-ca.{tenant.StoreName}";
+        CASecretIn(cluster.Name, tenant.StoreName);
+
+    public static string CASecretIn(string cluster, string storeName) => $"{cluster}-tenant-ca.{storeName}";
 
     static string Host(StoreTenant tenant) => $"{Service(tenant)}.{tenant.Namespace()}.svc";
 

@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Tenants;
 
@@ -91,6 +92,8 @@ sealed class TenantsFeature : Feature
     {
         if (view.Spec.Tenants is not null && TenantPolicy.CheckCluster(view.Cluster) is { } unmet)
             return unmet;
+        if (!view.IsPrimary)
+            return ConditionValue.False(ReplicationReasons.Standby, "tenants can be changed only on the primary");
         if (view.Observed<TenantsObservation>() is not { } observed)
             return ConditionValue.Unknown(Reason.NotObserved, "cannot read the tenants from the store");
         if (HasPendingSettings(view))

@@ -28,10 +28,16 @@ public sealed class FieldTests
 
     /// <summary>
     /// The fields that do not change a generated object on their own, each mapped to the test that covers its effect.
+    /// An entry also covers the fields below it.
     /// </summary>
     static readonly Dictionary<string, string> CoveredByOtherTests = new(StringComparer.Ordinal)
     {
         ["spec.paused"] = "A_paused_cluster_is_not_modified_even_if_a_member_fails",
+        ["spec.replication.source"] = nameof(SourceCredentialsTests.Only_the_entries_that_the_source_needs_are_sent),
+        ["spec.replication.promotion"] = nameof(PromotionTests.Only_the_Failover_mode_promotes_without_the_primary),
+        ["spec.replication.rejoin"] = nameof(
+            StandbyTests.Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision
+        ),
         ["spec.suspend"] = nameof(SuspendTests.Suspending_a_cluster_stops_a_follower_before_the_leader),
         ["spec.bootstrap.restore.backupRef.name"] =
             "A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision",
@@ -150,7 +156,11 @@ public sealed class FieldTests
     };
 
     public static TheoryData<string> RenderedFields =>
-        [.. SpecField.Leaves.Select(one => one.Name).Where(name => !CoveredByOtherTests.ContainsKey(name))];
+        [
+            .. SpecField
+                .Leaves.Select(one => one.Name)
+                .Where(name => !CoveredByOtherTests.Keys.Any(known => IsWithin(name, known))),
+        ];
 
     [Theory]
     [MemberData(nameof(RenderedFields))]
@@ -174,7 +184,7 @@ public sealed class FieldTests
     [Fact]
     public void Every_entry_in_the_coverage_maps_refers_to_an_existing_field_and_test()
     {
-        Assert.Empty(CoveredByOtherTests.Keys.Except(SpecField.Leaves.Select(field => field.Name)));
+        Assert.Empty(CoveredByOtherTests.Keys.Except(SpecField.All.Select(field => field.Name)));
         var tests = typeof(FieldTests)
             .Assembly.GetTypes()
             .SelectMany(type => type.GetMethods())
@@ -196,9 +206,6 @@ public sealed class FieldTests
         Assert.Empty(
             LeafPaths(spec, kind.Name).Where(name => !OtherKindFields.Keys.Any(known => IsWithin(name, known)))
         );
-
-        static bool IsWithin(string name, string known) =>
-            name == known || name.StartsWith(known + ".", StringComparison.Ordinal);
 
         static IEnumerable<string> LeafPaths(JsonObject schema, string path) =>
             StructuralSchema
@@ -241,6 +248,9 @@ public sealed class FieldTests
                 }
             )
         );
+
+    static bool IsWithin(string name, string known) =>
+        name == known || name.StartsWith(known + ".", StringComparison.Ordinal);
 
     static bool IsRequired(SpecField field)
     {

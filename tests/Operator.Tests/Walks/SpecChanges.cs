@@ -22,11 +22,11 @@ sealed class SpecChanges(Random random)
     /// <summary>
     /// The fields that a random walk may change. spec.bootstrap is excluded because it is immutable after bootstrap
     /// (see RestoreTests). spec.suspend is excluded because a cluster that is created in the suspended state has no
-    /// members and cannot serve as the reference (see SuspendTests).
+    /// members and cannot serve as the reference (see SuspendTests). spec.replication needs a second cluster.
     /// </summary>
     static readonly IReadOnlyList<SpecField> MutableFields =
     [
-        .. SpecField.All.Where(field => field.Path[0] is not ("bootstrap" or "suspend")),
+        .. SpecField.All.Where(field => field.Path[0] is not ("bootstrap" or "suspend" or "replication")),
     ];
 
     /// <summary>Returns the initial spec, which determines the TLS configuration.</summary>

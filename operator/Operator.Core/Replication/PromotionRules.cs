@@ -1,0 +1,93 @@
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Replication;
+
+/// <summary>Carries out spec.replication.promotion, at most once.</summary>
+/// <remarks>
+/// Two checks keep an old request from promoting the cluster at an unexpected time:
+/// 1. A request applies only in the epoch before the one that it names. This holds even if the status is lost.
+/// 2. A request that is completed or does not apply is closed in the journal. A failover that was requested on the
+///    primary by mistake would otherwise run as soon as the other cluster has fenced it.
+/// </remarks>
+static class PromotionRules
+{
+    public static Decision? Reconcile(Diagnosis diagnosis)
+    {
+        var view = diagnosis.View;
+        if (view.Replication is not { } state)
+            return null;
+        var (request, record) = (view.Spec.Replication?.Promotion, view.Status.Promotion);
+        if (record is not null && record.Epoch != request?.Epoch)
+            return record.Phase == PromotionStatus.Started && state.Link?.Goal == LinkGoal.SwitchOver
+                ? new CancelSwitchover()
+                : (Step)new RecordPromotion(null);
+        if (request is null || record?.Phase == PromotionStatus.Completed)
+            return null;
+        var phase = record?.Mode == request.Mode ? record.Phase : null;
+        if (phase == PromotionStatus.Rejected)
+            return Rejection(request, state);
+        if (Obstacle(view, request, state) is { } obstacle)
+            return new Decision.Decline(ReplicationReasons.PromotionPending, $"the promotion waits until {obstacle}");
+        var next = PhaseOf(request, state, wasStarted: record?.Phase == PromotionStatus.Started);
+        return next == phase
+            ? Promote(record!, state.Link)
+            : new RecordPromotion(
+                new()
+                {
+                    Epoch = request.Epoch,
+                    Mode = request.Mode,
+                    Phase = next,
+                    AfterAttempt = (long)(state.Link?.Attempt ?? 0),
+                }
+            );
+    }
+
+    /// <summary>In these states, the cluster does not know the current epoch or has no data to serve.</summary>
+    static string? Obstacle(ClusterView view, PromotionSpec request, ReplicationState state) =>
+        view.AwaitsLink || state.Link?.Phase == LinkPhase.Copying ? "the cluster has copied its source"
+        : state.Role == StoreRole.Fenced
+        && request.Epoch > state.Epoch
+        && (request.Mode != PromotionSpec.Failover || request.Epoch > state.Epoch + 1)
+            ? "this fenced cluster follows the current primary"
+        : null;
+
+    static string PhaseOf(PromotionSpec request, ReplicationState state, bool wasStarted) =>
+        (request.Epoch - state.Epoch, state.Role) switch
+        {
+            (1, not StoreRole.Primary) => PromotionStatus.Started,
+            (<= 0, var role) when wasStarted || role == StoreRole.Primary => PromotionStatus.Completed,
+            _ => PromotionStatus.Rejected,
+        };
+
+    /// <summary>A failed switchover is not repeated, because each attempt pauses the primary's writes.</summary>
+    static Decision? Promote(PromotionStatus record, LinkState? link)
+    {
+        var allowsFailover = record.Mode == PromotionSpec.Failover;
+        if (link?.Problem is { } problem)
+            return allowsFailover
+                ? new PromoteStandby(AllowsFailover: true)
+                : new Decision.Decline(
+                    ReplicationReadyCondition.ReasonOf(problem),
+                    $"the switchover is blocked: {problem.Message}. If the primary is lost, isolate it and set"
+                        + " spec.replication.promotion.mode to Failover"
+                );
+        if (link is { Goal: not LinkGoal.Follow })
+            return new Decision.Decline(Reason.SwitchingOver, "the switchover is in progress");
+        return (long)(link?.Attempt ?? 0) > record.AfterAttempt
+            ? new Decision.Decline(
+                ReplicationReasons.SwitchoverFailed,
+                $"the switchover was canceled: {link!.SwitchoverFailure?.Message ?? "a user canceled it"}. To try"
+                    + " again, remove spec.replication.promotion, wait for the Ready condition, and add it again"
+            )
+            : new PromoteStandby(allowsFailover);
+    }
+
+    static Decision.Decline Rejection(PromotionSpec request, ReplicationState state) =>
+        new(
+            ReplicationReasons.PromotionRejected,
+            $"the promotion to epoch {request.Epoch} was rejected, because the cluster was not a standby in epoch"
+                + $" {request.Epoch - 1}; remove spec.replication.promotion"
+                + (state.Role == StoreRole.Primary ? "" : $", and then request epoch {state.Epoch + 1} to promote it")
+        );
+}

@@ -1,0 +1,78 @@
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Replication;
+
+/// <summary>Builds status.replication.</summary>
+public static class StandbyReport
+{
+    public const string Pending = "Pending",
+        SwitchingOver = "SwitchingOver";
+
+    /// <summary>The highest lag that an idle link reports.</summary>
+    const int IdleLagSeconds = 2;
+
+    static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns the status, or <c>null</c> for a cluster that has nothing to do with replication.</summary>
+    internal static StandbyStatus? Build(ClusterView view)
+    {
+        var before = view.Status.Replication;
+        if (view.AwaitsLink)
+            return new() { Role = StandbyStatus.Standby, Stage = Pending };
+        if (view.Replication is not { } state)
+            return before?.Stage == Pending ? null : before;
+        if (view.Spec.Replication is null && state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
+            return null;
+        var now = Describe(state) with { ObservedAt = before?.ObservedAt };
+        if (before is null)
+            return now with { ObservedAt = view.ObservedAt };
+        // Each status write triggers another reconcile, so values that change constantly are throttled.
+        var isIdle = Math.Max(now.LagSeconds ?? 0, before.LagSeconds ?? 0) <= IdleLagSeconds;
+        var isSame = now == (isIdle ? before with { LagSeconds = now.LagSeconds } : before);
+        var isRecent =
+            WithoutProgress(now) == WithoutProgress(before) && view.ObservedAt - before.ObservedAt < RefreshInterval;
+        return isSame || isRecent ? before : now with { ObservedAt = view.ObservedAt };
+    }
+
+    static StandbyStatus WithoutProgress(StandbyStatus status) =>
+        status with
+        {
+            Revision = null,
+            RevisionTime = null,
+            LagSeconds = null,
+            CopiedBytes = null,
+            TotalBytes = null,
+        };
+
+    static StandbyStatus Describe(ReplicationState state)
+    {
+        var link = state.Link;
+        var (copy, following) = (
+            link?.Phase == LinkPhase.Copying ? link : null,
+            link?.Phase == LinkPhase.Following ? link : null
+        );
+        return new()
+        {
+            Role = $"{state.Role}",
+            Epoch = state.Epoch,
+            Stage = following is { Goal: LinkGoal.SwitchOver } ? SwitchingOver : link?.Phase.ToString(),
+            Revision = copy is null && (state.Role != StoreRole.Primary || state.HasDiverged) ? state.Revision : null,
+            RevisionTime = following?.RevisionTime,
+            LagSeconds = (long?)following?.Lag.TotalSeconds,
+            CopiedBytes = copy?.CopiedBytes,
+            TotalBytes = copy?.TotalBytes,
+            Problem = (state.HasDiverged ? LinkProblemKind.Diverged : link?.Problem?.Kind)?.ToString(),
+            DivergedAfter = state.DivergedAfter,
+            LastFailover = state.Promotions.LastOrDefault(promotion => promotion.IsFailover) is { } failover
+                ? new()
+                {
+                    Epoch = failover.Epoch,
+                    Time = failover.Time,
+                    Revision = failover.Revision,
+                    RevisionTime = failover.RevisionTime,
+                }
+                : null,
+        };
+    }
+}

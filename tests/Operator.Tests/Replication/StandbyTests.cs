@@ -1,0 +1,136 @@
+using Operator.Api;
+using Operator.Core.Auth;
+using Operator.Core.Model;
+using Operator.Core.Replication;
+using Xunit;
+
+namespace Operator.Tests;
+
+public sealed class StandbyTests
+{
+    static readonly ReplicationState Empty = new(StoreRole.Primary) { Revision = 1 };
+
+    [Fact]
+    public void A_new_standby_is_not_ready_until_it_follows_its_source()
+    {
+        var site = new Site(Empty);
+        Assert.Equal(new FollowSource(Site.Version), site.Reconcile().Step);
+        Assert.Equal(("False", ReplicationReasons.LinkPending), site.Condition(ConditionTypes.Ready));
+        site.State = Site.Standby();
+        site.ChangeLink(link => link with { Phase = LinkPhase.Copying, CopiedBytes = 10, TotalBytes = 40 });
+        site.Reconcile();
+        Assert.Equal(("False", ReplicationReasons.Copying), site.Condition(ConditionTypes.Ready));
+        Assert.Equal(("False", ReplicationReasons.Copying), site.Condition(ConditionTypes.Available));
+        Assert.Equal((10, 40), (site.Status.Replication!.CopiedBytes, site.Status.Replication.TotalBytes));
+        site.State = Site.Standby();
+        Assert.Null(site.Reconcile().Step);
+        Assert.Equal(("True", "Standby"), (site.Condition(ConditionTypes.Ready).Status, site.Status.Phase));
+    }
+
+    [Fact]
+    public void The_link_follows_the_spec_but_a_standby_keeps_its_link_and_a_manual_link_is_left_alone()
+    {
+        var site = new Site(Site.Standby());
+        site.ChangeLink(link => link with { SourceVersion = "old" });
+        Assert.IsType<FollowSource>(site.Reconcile().Step);
+        site.Spec = null;
+        Assert.Equal(ReplicationReasons.SourceRequired, Assert.Single(site.Reconcile().Blocked).Reason);
+        site.State = Site.Primary(1);
+        Assert.IsType<RemoveLink>(site.Reconcile().Step);
+        site.ChangeLink(link => link with { SourceVersion = "" });
+        Assert.Null(site.Reconcile().Step);
+    }
+
+    [Fact]
+    public void A_primary_reports_its_failover_and_stays_ready_while_the_other_site_is_down()
+    {
+        var time = World.Now.AddMinutes(-5);
+        var site = new Site(Site.Primary() with { Promotions = [new(1, 60, time, World.Now, IsFailover: true)] });
+        site.ChangeLink(link => link with { Problem = new(LinkProblemKind.SourceUnreachable, "no response") });
+        site.Reconcile();
+        Assert.Equal(("True", Reason.MembersReady), site.Condition(ConditionTypes.Ready));
+        Assert.Equal(("False", ReplicationReasons.SourceUnreachable), site.Condition(ConditionTypes.ReplicationReady));
+        var failover = site.Status.Replication!.LastFailover!;
+        Assert.Equal((60, time), (failover.Revision, failover.RevisionTime));
+    }
+
+    [Fact]
+    public void A_cluster_without_a_source_reports_that_it_was_fenced()
+    {
+        var site = new Site(Site.Primary() with { Link = null }) { Spec = null };
+        site.Reconcile();
+        Assert.Null(site.Status.Replication);
+        site.State = Site.Fenced() with { Link = null };
+        site.Reconcile();
+        Assert.Equal("Fenced", site.Status.Phase);
+        Assert.Equal(("False", ReplicationReasons.Fenced), site.Condition(ConditionTypes.Available));
+    }
+
+    [Fact]
+    public void Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision()
+    {
+        var site = new Site(Site.Standby())
+        {
+            Spec = new()
+            {
+                Source = Site.Source,
+                Rejoin = new() { Revision = 70 },
+            },
+        };
+        Assert.Null(site.Reconcile().Step);
+        site.State = Site.Fenced() with { Revision = 71, DivergedAfter = 60 };
+        Assert.Null(site.Reconcile().Step);
+        var message = Conditions.Find(site.Status.Conditions, ConditionTypes.Ready)!.Message;
+        Assert.Contains("store standby lost-writes", message, StringComparison.Ordinal);
+        Assert.EndsWith("spec.replication.rejoin.revision to 71", message, StringComparison.Ordinal);
+        site.Spec = site.Spec with { Rejoin = new() { Revision = 71 } };
+        Assert.Equal(new RejoinSource(71), site.Reconcile().Step);
+    }
+
+    [Fact]
+    public void Progress_changes_the_status_at_most_every_30_seconds_and_an_idle_link_not_at_all()
+    {
+        var site = new Site(Site.Standby());
+        site.Reconcile();
+        var first = site.Status.Replication;
+        site.ChangeLink(link => link with { Lag = TimeSpan.FromSeconds(1.3) });
+        site.Elapsed = TimeSpan.FromSeconds(40);
+        site.Reconcile();
+        Assert.Equal(first, site.Status.Replication);
+        foreach (var (revision, seconds) in new[] { (80, 40), (90, 60) })
+        {
+            (site.State, site.Elapsed) = (site.State! with { Revision = revision }, TimeSpan.FromSeconds(seconds));
+            site.Reconcile();
+            Assert.Equal(80, site.Status.Replication!.Revision);
+        }
+    }
+
+    [Fact]
+    public void Users_are_left_alone_on_a_standby_and_are_verified_again_after_its_promotion()
+    {
+        var auth = new AuthObservation
+        {
+            LoginSecretUid = "login",
+            Root = new("root@1"),
+            Enabled = false,
+        };
+        var site = new Site(Site.Standby()) { Auth = auth };
+        site.World.Spec(Scenario.WithAuth);
+        Assert.Null(site.Reconcile().Step);
+        Assert.Equal(("False", AuthReasons.PrimaryAuthDiffers), site.Condition(ConditionTypes.AuthReady));
+        site.Auth = auth with { Enabled = true, AuthenticatedAs = LoginUser.Root };
+        site.World.Status(status =>
+            status with
+            {
+                Auth = new() { RootSecretVersion = "root@1", AgentLogin = "a" },
+            }
+        );
+        Assert.Null(site.Reconcile().Step);
+        Assert.Equal("True", site.Condition(ConditionTypes.AuthReady).Status);
+        site.State = null;
+        Assert.Null(site.Reconcile().Step);
+        site.State = Site.Primary(1);
+        Assert.IsType<RestoreLogin>(site.Reconcile().Step);
+        Assert.Equal(new AuthStatus { Epoch = 1 }, site.Status.Auth);
+    }
+}
