@@ -41,7 +41,7 @@ public sealed class LinkService(
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         if (LinkOf(node.View, request.Tenant) is { } existing && request.Source.Equals(existing.Link.Source))
             return Describe();
-        var (info, _, unusable) = await ProbeAsync(request.Source, call);
+        var (info, unusable) = await ProbeAsync(request.Source, call);
         var view = node.View;
         if ((unusable ?? new LinkPlanner(view, info!, target.QuotaBytes).CheckSource(request.Tenant)) is { } problem)
             return ToStatus(problem);
@@ -103,7 +103,7 @@ public sealed class LinkService(
             return StoreError.LinkNotFound;
         if (view.Replication.Role == ClusterRole.Primary && Lineage.DivergedAfter(view) is null)
             return Rejected("this cluster is the primary, so its data is not discarded; promote the standby instead");
-        var (info, _, unusable) = await ProbeAsync(sources.SourceOf(0, link.Link), call);
+        var (info, unusable) = await ProbeAsync(sources.SourceOf(0, link.Link), call);
         if ((unusable ?? new LinkPlanner(view, info!, target.QuotaBytes).Copy(link).Problem) is { } problem)
             return ToStatus(problem);
         return info!.Role == ClusterRole.Primary
@@ -136,27 +136,31 @@ public sealed class LinkService(
     {
         if (replication is not { Role: ClusterRole.Standby, Cluster: { } link })
             return "this cluster is fenced and does not follow the promoted cluster";
-        var (info, canFence, unusable) = await ProbeAsync(sources.SourceOf(0, link.Link), call);
+        var source = sources.SourceOf(0, link.Link);
+        // The location is not probed, because a failover must not wait for an object store at the lost site.
+        if (source is not null && SourceFactory.IsBackupLocation(source))
+            return "the source is a backup location, through which the primary cannot be fenced";
+        var (info, unusable) = await ProbeAsync(source, call);
         // A switchover that was already running may have completed in the meantime.
         if (node.View.Replication.Role == ClusterRole.Primary)
             return null;
         if ((unusable ?? new LinkPlanner(node.View, info!, target.QuotaBytes).Plan(link).Problem) is { } problem)
             return problem.Message;
-        return !canFence ? "the source is a backup location, through which the primary cannot be fenced"
-            : info!.Role == ClusterRole.Primary || node.View.Replication.Cluster is { Link.IsFencing: true } ? null
+        return info!.Role == ClusterRole.Primary || node.View.Replication.Cluster is { Link.IsFencing: true }
+            ? null
             : "the source is not the primary";
     }
 
-    async Task<(SourceInfo? Info, bool CanFence, Problem? Problem)> ProbeAsync(Source? source, RpcCall call)
+    async Task<(SourceInfo? Info, Problem? Problem)> ProbeAsync(Source? source, RpcCall call)
     {
         try
         {
             using var open = sources.Open(source);
-            return (await open.Source.DescribeAsync(0, call.Aborted), open.Source.CanFence, null);
+            return (await open.Source.DescribeAsync(0, call.Aborted), null);
         }
         catch (ReplicationException failure)
         {
-            return (null, false, failure.Problem);
+            return (null, failure.Problem);
         }
     }
 

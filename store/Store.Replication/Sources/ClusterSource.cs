@@ -7,9 +7,9 @@ using static Store.Protocol.Replication.ReplicationSource;
 
 namespace Store.Replication.Sources;
 
-/// <summary>Another StoreCluster, or one of its tenants. A call that fails is repeated on the other members.</summary>
+/// <summary>Another StoreCluster, or one of its tenants.</summary>
 /// <param name="tenant">The name of the tenant, or empty for the whole cluster.</param>
-sealed class ClusterSource(IReadOnlyList<MemberClient> members, string tenant) : IChangeSource
+sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) : IChangeSource
 {
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
@@ -19,7 +19,7 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> members, string tenant) :
     /// <summary>A digest reads all data. The connection's keepalive detects a source that has disappeared.</summary>
     static readonly TimeSpan DigestTimeout = TimeSpan.FromHours(6);
 
-    int current;
+    readonly SourceMembers members = new(clients);
 
     public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
     {
@@ -40,7 +40,7 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> members, string tenant) :
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var member = members[current];
+        var member = members.Current;
         await using var batches = member
             .StreamAsync(
                 (channel, headers) =>
@@ -80,43 +80,22 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> members, string tenant) :
     public Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken) =>
         CallAsync((client, call) => client.UnfenceAsync(request, call), RequestTimeout, null, cancellationToken);
 
-    public void Dispose()
-    {
-        foreach (var member in members)
-            member.Dispose();
-    }
+    public void Dispose() => members.Dispose();
 
     /// <param name="expected">The status code for which <c>null</c> is returned.</param>
-    async Task<T?> CallAsync<T>(
+    Task<T?> CallAsync<T>(
         Func<ReplicationSourceClient, CallOptions, AsyncUnaryCall<T>> call,
         TimeSpan timeout,
         StatusCode? expected,
         CancellationToken cancellationToken
     )
-        where T : class
-    {
-        for (var remaining = members.Count - 1; ; remaining--, current = (current + 1) % members.Count)
-        {
-            var member = members[current];
-            try
-            {
-                return await member.InvokeAsync(
-                    (channel, headers) =>
-                        call(new(channel), new(headers, DateTime.UtcNow + timeout, cancellationToken)).ResponseAsync,
-                    cancellationToken
-                );
-            }
-            catch (Exception e) when (SourceErrors.IsExpected(e))
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                if (expected is not null && SourceErrors.CodeOf(e) == expected)
-                    return null;
-                var explained = SourceErrors.Explain(e, member.Options.Endpoint);
-                if (remaining == 0 || explained.Problem.Reason != ProblemReason.SourceUnreachable)
-                    throw explained;
-            }
-        }
-    }
+        where T : class =>
+        members.CallAsync(
+            (channel, options) => call(new(channel), options).ResponseAsync,
+            timeout,
+            expected,
+            cancellationToken
+        );
 
     static async Task<bool> NextAsync(
         IAsyncEnumerator<ChangeBatch> batches,

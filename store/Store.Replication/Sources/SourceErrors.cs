@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Grpc.Core;
 using Store.Agent;
 using Store.Protocol.Replication;
@@ -7,48 +8,85 @@ using Store.Replication.Following;
 namespace Store.Replication.Sources;
 
 /// <summary>Explains the errors of a source and of the connection to it.</summary>
-static class SourceErrors
+public static class SourceErrors
 {
-    public static bool IsExpected(Exception failure) =>
+    /// <summary>Returns what went wrong with a call, without a remedy.</summary>
+    public static string Describe(Exception failure) =>
+        RpcOf(failure) switch
+        {
+            { StatusCode: StatusCode.DeadlineExceeded, Status.Detail: "" } => "the request timed out",
+            { Status.DebugException: { } cause } => cause.GetBaseException().Message,
+            { Status.Detail: { Length: > 0 } detail } => detail,
+            _ => failure.Message,
+        };
+
+    internal static bool IsExpected(Exception failure) =>
         failure is RpcException or BackupException or IOException or HttpRequestException;
 
-    public static StatusCode? CodeOf(Exception failure) => RpcOf(failure)?.StatusCode;
+    internal static StatusCode? CodeOf(Exception failure) => RpcOf(failure)?.StatusCode;
 
-    public static ReplicationException Explain(Exception failure, Uri url)
+    /// <summary>Explains the failure of a call to a member of a StoreCluster or of etcd.</summary>
+    internal static ReplicationException Explain(Exception failure, Uri url)
     {
-        var rpc = RpcOf(failure);
-        var cause = rpc?.Status.DebugException?.GetBaseException();
-        var detail = cause?.Message ?? (rpc?.Status.Detail is { Length: > 0 } text ? text : null);
+        var (rpc, host, detail) = (RpcOf(failure), url.Authority, Describe(failure));
         if (rpc is null && failure is BackupException)
-            return new(
-                ProblemReason.AccessDenied,
-                $"cannot use the credentials for {url.Authority}: {failure.Message}"
-            );
-        if (cause is AuthenticationException or BackupException)
-            return new(
-                ProblemReason.AccessDenied,
-                $"the TLS handshake with {url.Authority} failed ({detail}); check ca.crt, tls.crt and tls.key"
-            );
-        return rpc?.StatusCode switch
+            return Denied(SourceFailure.CredentialsInvalid, $"cannot use the credentials for {host}: {detail}");
+        return (rpc is null ? failure : rpc.Status.DebugException)?.GetBaseException() switch
         {
-            StatusCode.Aborted => ReplicationException.Outdated($"{url.Authority}: {detail}"),
-            StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument => new(
-                ProblemReason.AccessDenied,
-                $"{url.Authority} denied access ({detail}); provide the credentials of a user with the root role"
+            // In TLS 1.3, the server rejects a client certificate after the handshake, with an alert.
+            AuthenticationException or CryptographicException or BackupException => Denied(
+                SourceFailure.CertificateRejected,
+                $"the TLS handshake with {host} failed ({detail}); check ca.crt, tls.crt and tls.key"
+            ),
+            // If that alert arrives during a write, the exception does not identify the cause.
+            ObjectDisposedException or HttpIOException => Unreachable(
+                $"{host} closed the connection; if this persists, it may require https instead of http, or a client"
+                    + " certificate signed by a CA that it trusts",
+                SourceFailure.ConnectionClosed
+            ),
+            _ => Explain(rpc?.StatusCode, host, detail),
+        };
+    }
+
+    /// <summary>Explains a failure to read a backup location. Its message already has the remedy.</summary>
+    internal static ReplicationException Explain(BackupException failure) =>
+        new(
+            failure.Failure switch
+            {
+                BackupFailure.Unreachable => ProblemReason.SourceUnreachable,
+                BackupFailure.Denied => ProblemReason.AccessDenied,
+                BackupFailure.NotRecoverable => ProblemReason.SourceNotReady,
+                _ => ProblemReason.Failed,
+            },
+            failure.Message,
+            failure
+        );
+
+    static ReplicationException Explain(StatusCode? code, string host, string detail) =>
+        code switch
+        {
+            StatusCode.Aborted => ReplicationException.Outdated($"{host}: {detail}"),
+            StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument => Denied(
+                SourceFailure.LoginRejected,
+                $"{host} denied access ({detail}); provide the credentials of a user with the root role"
             ),
             StatusCode.Unimplemented => new(
                 ProblemReason.Failed,
-                $"{url.Authority} is not a StoreCluster member; to replace etcd, use 'store migrate', or import it as a"
-                    + " tenant"
+                $"{host} is not a StoreCluster member; to replace etcd, use 'store migrate', or import it as a tenant"
             ),
-            StatusCode.NotFound or StatusCode.FailedPrecondition => new(
+            StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.DataLoss => new(
                 ProblemReason.SourceNotReady,
-                $"{url.Authority} cannot be replicated ({detail})"
+                $"{host} cannot be replicated ({detail})"
             ),
-            StatusCode.DeadlineExceeded => new(ProblemReason.SourceUnreachable, $"{url.Authority} does not respond"),
-            _ => new(ProblemReason.SourceUnreachable, $"{url.Authority} is unavailable ({detail ?? failure.Message})"),
+            StatusCode.DeadlineExceeded => Unreachable($"{host} does not respond"),
+            _ => Unreachable($"{host} is unavailable ({detail})"),
         };
-    }
+
+    static ReplicationException Denied(SourceFailure failure, string message) =>
+        new(ProblemReason.AccessDenied, message) { Failure = failure };
+
+    static ReplicationException Unreachable(string message, SourceFailure failure = SourceFailure.Unreachable) =>
+        new(ProblemReason.SourceUnreachable, message) { Failure = failure };
 
     static RpcException? RpcOf(Exception failure) => failure as RpcException ?? failure.InnerException as RpcException;
 }

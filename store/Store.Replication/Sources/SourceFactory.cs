@@ -38,7 +38,14 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
         if (isMove != (source.IsEtcd || source.Tenant.Length > 0) || (source.IsEtcd && source.Tenant.Length > 0))
             return "a tenant's source must be either a tenant or etcd, and a standby's source must be a whole cluster";
         if (!isMove && IsBackupLocation(source))
-            return null;
+            return
+                source.Endpoint.Length == 0
+                || (
+                    Uri.TryCreate(source.Endpoint, UriKind.Absolute, out var endpoint)
+                    && endpoint.Scheme is "http" or "https"
+                )
+                ? null
+                : $"the object store's endpoint '{source.Endpoint}' is not an HTTP or HTTPS URL";
         return source.Urls.FirstOrDefault(url => !IsClientUrl(url)) is { } other
             ? $"'{other}' is not a client URL such as https://store.example.com:2379"
                 + (isMove ? "" : ", or a single backup location such as s3://BUCKET/PREFIX")
@@ -80,11 +87,15 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
 
     static IChangeSource Create(Source source, SourceDirectory files)
     {
-        List<MemberClient> Members() => [.. source.Urls.Select(url => new MemberClient(files.MemberAt(new(url))))];
-        return new ClusterSource(Members(), source.Tenant);
+        if (IsBackupLocation(source))
+            return new BackupSource(BackupLocation.Of(source, files), files.Scratch);
+        List<MemberClient> members = [.. source.Urls.Select(url => new MemberClient(files.MemberAt(new(url))))];
+        return source.IsEtcd
+            ? new EtcdSource(new(members), Path.Combine(files.Scratch, "snapshot.db"), isMigration: false)
+            : new ClusterSource(members, source.Tenant);
     }
 
-    static bool IsBackupLocation(Source source) =>
+    public static bool IsBackupLocation(Source source) =>
         source.Urls is [var url]
         && Uri.TryCreate(url, UriKind.Absolute, out var uri)
         && uri.Scheme is "s3" or "azblob" or "file";

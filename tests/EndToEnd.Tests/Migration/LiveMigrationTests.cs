@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -81,6 +82,10 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await store.WaitUntilReadyAsync(Token);
 
         Assert.NotEqual(await ClusterIdAsync(etcd[0]), await ClusterIdAsync(store[0]));
+        var replication = new ReplicationService.ReplicationServiceClient(store[0].Channel);
+        var status = await replication.StatusAsync(new(), cancellationToken: Token);
+        Assert.Equal((ClusterRole.Primary, null), (status.Role, status.Cluster));
+        Assert.NotEqual(await ClusterIdAsync(etcd[0]), status.Epochs[0].Id);
 
         static async Task<ulong> ClusterIdAsync(MemberProcess member) =>
             (await new KV.KVClient(member.Channel).RangeAsync(new() { Key = Text("k") }, cancellationToken: Token))

@@ -1,9 +1,9 @@
 using Grpc.Core;
 using Store.Agent;
 using Store.Agent.Members;
-using Store.Commands.Migrate;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.Replication.Sources;
 using static Store.Protocol.Etcdserverpb.Maintenance;
 
 namespace Store.Commands.Kubeadm;
@@ -96,9 +96,9 @@ sealed class Datastore(MemberOptions options) : IDisposable
     public Task MoveLeaderAsync(ulong target) =>
         CallAsync((channel, call) => new MaintenanceClient(channel).MoveLeaderAsync(new() { TargetID = target }, call));
 
-    /// <inheritdoc cref="EtcdSource.FreezeAsync"/>
+    /// <inheritdoc cref="EtcdClient.FreezeRequest"/>
     public Task FreezeAsync(bool frozen) =>
-        CallAsync((channel, call) => new MaintenanceClient(channel).AlarmAsync(EtcdSource.FreezeRequest(frozen), call));
+        CallAsync((channel, call) => new MaintenanceClient(channel).AlarmAsync(EtcdClient.FreezeRequest(frozen), call));
 
     public Task<T> CallAsync<T>(Func<ChannelBase, CallOptions, AsyncUnaryCall<T>> request) =>
         InvokeAsync((channel, call) => request(channel, call).ResponseAsync);
@@ -119,7 +119,7 @@ sealed class Datastore(MemberOptions options) : IDisposable
             // A new channel connects immediately, whereas this one would back off while the server is being replaced.
             client?.Dispose();
             client = null;
-            throw new RequestFailedException($"{options.Endpoint.Authority}: {MigrationException.Describe(failure)}");
+            throw new RequestFailedException($"{options.Endpoint.Authority}: {SourceErrors.Describe(failure)}");
         }
         finally
         {

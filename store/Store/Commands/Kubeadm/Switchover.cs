@@ -2,6 +2,7 @@ using Store.Agent.Members;
 using Store.Commands.Migrate;
 using Store.Config;
 using Store.Protocol.Etcdserverpb;
+using Store.Replication.Sources;
 
 namespace Store.Commands.Kubeadm;
 
@@ -18,7 +19,7 @@ sealed class Switchover(NodeContext node)
 
     public async Task RunAsync()
     {
-        using var source = new EtcdSource([new MemberClient(node.Local.Options)], Report);
+        using var source = new EtcdClient([new MemberClient(node.Local.Options)]);
         // A token that was never used gives the new cluster its own ID, so the old members cannot be mistaken for it.
         var token = $"migration-{Guid.NewGuid():N}";
         await (
@@ -31,7 +32,7 @@ sealed class Switchover(NodeContext node)
 
     void Report(string text) => progress.Step("copy", text);
 
-    Task CopyFromEtcdAsync(EtcdSource source, string token)
+    Task CopyFromEtcdAsync(EtcdClient source, string token)
     {
         var member = CommandLine.Read([
             $"--data-dir={node.Files.Staged}",
@@ -44,7 +45,7 @@ sealed class Switchover(NodeContext node)
         return new Migration(source, member, trigger, Report).RunAsync(progress.Stopping);
     }
 
-    async Task CopyToEtcdAsync(EtcdSource source, string token)
+    async Task CopyToEtcdAsync(EtcdClient source, string token)
     {
         await RemoveOtherMembersAsync(progress.Stopping);
         try

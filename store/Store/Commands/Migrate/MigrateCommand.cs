@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Store.Agent.Members;
 using Store.Protocol;
+using Store.Replication.Following;
+using Store.Replication.Sources;
 using Store.Startup;
 using static Store.Commands.CommandOptions;
 
@@ -114,7 +116,7 @@ static class MigrateCommand
                 if (Console.In.ReadLine() is not null)
                     requested.TrySetResult();
             });
-        using var etcd = Open(Report);
+        using var etcd = Open();
         var switchOver = new SwitchOver(_ => requested.Task, "press Enter to switch over or Ctrl-C to cancel");
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
         var log = member.WalDirectory is { } directory ? $"--wal-dir {directory} " : "";
@@ -123,8 +125,7 @@ static class MigrateCommand
                 + $" {member.Name} ..."
         );
 
-        EtcdSource Open(Action<string> report) =>
-            new([.. urls.Select(url => new MemberClient(SourceOf(parsed, url)))], report);
+        EtcdClient Open() => new([.. urls.Select(url => new MemberClient(SourceOf(parsed, url)))]);
     }
 
     static void Report(string progress) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {progress}");
@@ -150,7 +151,7 @@ static class MigrateCommand
         if (cert is null != key is null)
             throw new MigrationException(
                 $"{directory} contains only one of tls.crt and tls.key; provide both or neither",
-                MigrationFailure.CredentialsInvalid
+                SourceFailure.CredentialsInvalid
             );
         return new(url, FindFile("ca.crt"), cert, key, password is null ? null : "root", password);
     }

@@ -1,52 +1,50 @@
 using System.Diagnostics;
 using Store.Config;
 using Store.Node.Bootstrap;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
 using Store.Raft;
+using Store.Replication.Following;
+using Store.Replication.Sources;
 using Store.State;
 using Store.Storage;
+using Follower = Store.Replication.Following.Follower;
 
 namespace Store.Commands.Migrate;
 
 /// <summary>
-/// Migrates a running etcd cluster to the first member of a new cluster:
-/// 1. Copy an etcd snapshot, which includes every revision, lease and user.
-/// 2. Replicate changes by watching etcd from the snapshot's revision.
-/// 3. When the switchover is requested, block writes in etcd, copy the remaining changes and compare hashes.
-/// 4. Finalize the data directory. A member cannot start on the directory before this step.
-/// The migration restarts at step 1 if etcd compacts revisions that have not been replicated yet, or if etcd's users
-/// may have changed. A failure before step 4 leaves etcd unchanged. If the process is killed between steps 3 and 4, run
+/// Migrates a running etcd cluster to the first member of a new cluster. The member's data directory is a standby of
+/// etcd until a <see cref="Follower"/> has switched over. It is then verified and finalized, and a member cannot start
+/// on it before that. A failure leaves etcd unchanged. If the process is killed during the switchover, run
 /// <c>etcdctl alarm disarm</c> to unblock writes in etcd.
 /// </summary>
-/// <param name="switchOver">The trigger for step 3.</param>
-sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> log)
+sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchOver, Action<string> log)
 {
-    /// <summary>
-    /// The number of revisions between checks of etcd's compaction revision. Replication may run for days, so the copy
-    /// is compacted along with etcd.
-    /// </summary>
-    const long RevisionsBetweenCompactions = 5_000;
+    static readonly TimeSpan UnfenceTimeout = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(20);
 
-    static readonly TimeSpan UnfreezeTimeout = TimeSpan.FromSeconds(5);
-
-    volatile WatchReplayer? copy;
-
-    /// <summary>The timestamp at which writes to etcd were blocked, or <c>null</c> before the switchover.</summary>
-    long? frozenAt;
+    volatile StagedTarget? target;
+    long fencedAt;
 
     /// <summary>The current stage, for progress reporting while the migration runs.</summary>
     public MigrationStage Stage =>
-        frozenAt is not null ? MigrationStage.SwitchingOver
-        : copy is null ? MigrationStage.Copying
+        MayBeFenced ? MigrationStage.SwitchingOver
+        : Revision is null ? MigrationStage.Copying
         : MigrationStage.Following;
 
     /// <summary>The latest replicated revision, or <c>null</c> while the snapshot is being copied.</summary>
-    public long? Revision => copy?.Revision;
+    public long? Revision => target?.View is { Replication.IsCopying: false } view ? view.Revision.Value : null;
 
     /// <summary>The ID of the source etcd cluster, or zero before its first response.</summary>
     public ulong Cluster { get; private set; }
 
     /// <summary>The reason that the copy was restarted, or <c>null</c> during the first attempt.</summary>
     public string? RestartReason { get; private set; }
+
+    LinkState? Link => target?.View.Replication.Cluster;
+
+    bool MayBeFenced => target?.View.Replication is { Role: ClusterRole.Primary } or { Cluster.Link.IsFencing: true };
 
     /// <summary>
     /// Returns the new cluster's IDs and its only member. IDs derive from the token and the peer URLs, which are often
@@ -58,81 +56,40 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     public async Task RunAsync(CancellationToken stopping)
     {
+        var snapshot = Path.TrimEndingDirectorySeparator(Path.GetFullPath(member.DataDirectory)) + ".etcd-snapshot";
+        using var source = new EtcdSource(etcd, snapshot, isMigration: true);
+        source.Interrupted += reason => log(RestartReason = $"{reason}; restarting from a new snapshot");
+        source.Fenced += () =>
+        {
+            fencedAt = Stopwatch.GetTimestamp();
+            log("etcd is now read-only");
+        };
+        // A connection error is retried only after etcd has responded, because it could be caused by a wrong option.
+        Cluster = (await etcd.HeaderAsync(stopping)).ClusterId;
+        using var staged = CreateDirectory();
+        var standby = new StagedTarget(staged.State);
+        standby.Require(new() { Replication = new() { Create = new() { Id = standby.NewId() } } });
+        target = standby;
         try
         {
-            while (!await TryAsync(stopping)) { }
+            await SwitchOverAsync(new(source, standby, tenant: 0), stopping);
+            standby.Require(CommandOf(new() { Cancel = new() { Remove = true } }));
+            var hash = await CompareAsync(standby, stopping);
+            staged.Finish();
+            log(
+                $"verified that the migrated data matches etcd after"
+                    + $" {Stopwatch.GetElapsedTime(fencedAt).TotalSeconds:0.0} s: revision {Revision}, hash {hash}"
+            );
         }
-        catch when (frozenAt is not null)
+        catch when (MayBeFenced)
         {
-            await UnfreezeAsync();
+            await UnfenceAsync(source);
             throw;
         }
     }
 
-    async Task UnfreezeAsync()
+    StagedDataDirectory CreateDirectory()
     {
-        using var cancellation = new CancellationTokenSource(UnfreezeTimeout);
-        try
-        {
-            await etcd.FreezeAsync(false, cancellation.Token);
-            log("etcd accepts writes again");
-        }
-        catch (Exception e) when (e is OperationCanceledException or MigrationException)
-        {
-            log("etcd is not responding and is still read-only; run `etcdctl alarm disarm` to re-enable writes");
-        }
-    }
-
-    /// <summary>Runs one migration attempt. Returns <c>false</c> if the copy must be restarted.</summary>
-    async Task<bool> TryAsync(CancellationToken stopping)
-    {
-        copy = null;
-        await etcd.RequireVersionAsync(stopping);
-        var users = await etcd.GetAuthRevisionAsync(stopping);
-        // Without an auth revision, changes to etcd's users cannot be detected. The copy is then known to be complete
-        // only if it is taken while writes are blocked.
-        var mayMissUsers = users is null && frozenAt is null;
-        using var staged = await CopyAsync(stopping);
-        var history = new WatchReplayer(staged.State, lease => etcd.GetLeaseTtlAsync(lease, stopping));
-        copy = history;
-        if (frozenAt is null)
-        {
-            if (!await WaitAsync(history, stopping))
-                return false;
-            frozenAt = Stopwatch.GetTimestamp();
-            await etcd.FreezeAsync(true, stopping);
-            log("etcd is now read-only");
-        }
-        if (!await FollowAsync(history, (await etcd.GetCurrentRevisionAsync(stopping)).Revision, stopping))
-            return false;
-        if (await etcd.GetAuthRevisionAsync(stopping) != users)
-        {
-            log(RestartReason = "users or roles changed after the snapshot was taken; restarting from a new snapshot");
-            return false;
-        }
-        if (mayMissUsers && (!staged.State.View.Auth.Users.IsEmpty || await etcd.HasUsersAsync(stopping)))
-        {
-            log(
-                RestartReason =
-                    "this etcd version does not report whether users changed after the snapshot was taken; restarting"
-                    + " from a new snapshot"
-            );
-            return false;
-        }
-        await history.SyncLeasesAsync(await etcd.LeasesAsync(stopping));
-        var hash = await CompareAsync(staged.State, history, stopping);
-        staged.Finish();
-        log(
-            $"verified that the migrated data matches etcd after"
-                + $" {Stopwatch.GetElapsedTime(frozenAt.Value).TotalSeconds:0.0} s: revision {history.Revision}, hash"
-                + $" {hash}"
-        );
-        return true;
-    }
-
-    async Task<StagedDataDirectory> CopyAsync(CancellationToken stopping)
-    {
-        (Cluster, _) = await etcd.GetCurrentRevisionAsync(stopping);
         var (clusterId, self, members) = MembershipOf(member);
         // This check also removes any data left by an interrupted attempt.
         if (SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
@@ -143,120 +100,175 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         SnapshotRestore.RequireEmpty(member.DataDirectory, "data-dir");
         if (member.WalDirectory is not null)
             SnapshotRestore.RequireEmpty(member.WalDirectory, "wal-dir");
-        var file = Path.TrimEndingDirectorySeparator(Path.GetFullPath(member.DataDirectory)) + ".etcd-snapshot";
+        var first = InitialMembership.Entries(members);
+        return StagedDataDirectory.Create(
+            static _ => [],
+            member.DataDirectory,
+            member.WalDirectory,
+            new(clusterId, self),
+            // Record a vote so that the member treats its cluster as already bootstrapped. It then starts as a
+            // single-member cluster that other members join, regardless of the member list in its startup flags.
+            first with
+            {
+                HardState = first.HardState!.Value with { VotedFor = self },
+            },
+            new(BumpRevision: 0, MarkCompacted: false)
+        );
+    }
+
+    /// <summary>Runs the follower together with the trigger. A failure of either cancels the other.</summary>
+    async Task SwitchOverAsync(Follower follower, CancellationToken stopping)
+    {
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Task[] tasks = [FollowAsync(follower, running.Token), RequestSwitchoverAsync(running.Token)];
         try
         {
-            await etcd.SaveAsync(file, stopping);
-            using var snapshot = SnapshotArchive.Open(file, HashCheck.Required);
-            var first = InitialMembership.Entries(members);
-            var staged = StagedDataDirectory.Create(
-                snapshot.Read,
-                member.DataDirectory,
-                member.WalDirectory,
-                new(clusterId, self),
-                // Record a vote so that the member treats its cluster as already bootstrapped. It then starts as a
-                // single-member cluster that other members join, regardless of the member list in its startup flags.
-                first with
-                {
-                    HardState = first.HardState!.Value with { VotedFor = self },
-                },
-                new(BumpRevision: 0, MarkCompacted: false)
-            );
-            log(
-                $"copied etcd cluster {Cluster:x} at revision {staged.Restored.Revision}: {staged.State.View.KeyCount}"
-                    + $" keys, {staged.Restored.Leases} leases"
-            );
-            return staged;
+            await foreach (var finished in Task.WhenEach(tasks))
+                await finished;
         }
         finally
         {
-            File.Delete(file);
+            await running.CancelAsync();
+            await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>
-    /// Replicates changes until the switchover is requested. Returns <c>false</c> if the copy must be restarted.
-    /// </summary>
-    async Task<bool> WaitAsync(WatchReplayer history, CancellationToken stopping)
+    async Task FollowAsync(Follower follower, CancellationToken canceled)
     {
-        if (!await FollowAsync(history, (await etcd.GetCurrentRevisionAsync(stopping)).Revision, stopping))
-            return false;
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var requested = switchOver.Requested(cancellation.Token);
-        var next = requested.IsCompleted ? "" : $" and replicating new changes; {switchOver.Instructions}";
-        log($"caught up at revision {history.Revision}{next}");
-        var following = FollowAsync(history, long.MaxValue, cancellation.Token);
-        var isRequested = await Task.WhenAny(following, requested) == requested;
-        await cancellation.CancelAsync();
-        var isCurrent = true;
-        try
+        while (Link is { Link.WasPromoted: false })
         {
-            isCurrent = await following;
+            var plan = await RetryAsync(() => follower.RunSessionAsync(canceled), canceled);
+            if (plan?.Problem is not null)
+                throw new MigrationException(
+                    $"etcd is no longer the cluster that was copied ({Cluster:x}), or has lost data; restart"
+                        + " the migration"
+                );
+            if (Link.Link.SwitchoverFailure is { } failure)
+                throw new MigrationException(failure.Message);
+            if (plan?.Action == LinkAction.Copy && target!.View is var view)
+                log(
+                    $"copied etcd cluster {Cluster:x} at revision {view.Revision}: {view.KeyCount} keys,"
+                        + $" {view.LeaseCount} leases"
+                );
         }
-        catch (OperationCanceledException) when (isRequested && !stopping.IsCancellationRequested)
+    }
+
+    /// <summary>The trigger runs only while the copy is current, so it is restarted together with the copy.</summary>
+    async Task RequestSwitchoverAsync(CancellationToken canceled)
+    {
+        while (true)
         {
-            // The watch was canceled because the switchover was requested.
-        }
-        // Propagate a failure of the trigger task, which must not be mistaken for a switchover request.
-        if (isRequested)
+            // The progress of a copy has a size, until the first pull replaces it.
+            await UntilAsync(
+                () =>
+                    Link is { Link.Stage: LinkStage.Following, Progress: { TotalBytes: 0 } at }
+                    && at.Revision >= at.SourceRevision,
+                canceled
+            );
+            var generation = target!.View.Replication.Record.Generation;
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(canceled);
+            var requested = switchOver.Requested(round.Token);
+            var next = requested.IsCompleted ? "" : $" and replicating new changes; {switchOver.Instructions}";
+            log($"caught up at revision {Revision}{next}");
+            var restarted = UntilAsync(() => target.View.Replication.Record.Generation != generation, round.Token);
+            var isRequested = await Task.WhenAny(requested, restarted) == requested;
+            await round.CancelAsync();
+            canceled.ThrowIfCancellationRequested();
+            if (!isRequested)
+                continue;
+            // Propagate a failure of the trigger, which must not be mistaken for a switchover request.
             await requested;
-        return isCurrent;
+            target.Require(CommandOf(new() { Promote = new() }));
+            return;
+        }
     }
 
     /// <summary>
-    /// Replicates changes up to the given revision. Returns <c>false</c> if etcd has compacted revisions that were not
-    /// replicated yet.
+    /// The follower has compared the current keys. HashKV also covers their history, which watches need.
     /// </summary>
-    async Task<bool> FollowAsync(WatchReplayer history, long until, CancellationToken cancellation)
+    async Task<uint> CompareAsync(StagedTarget copy, CancellationToken stopping)
     {
-        var lastCompactionCheck = history.Revision;
-        while (history.Revision < until)
-        {
-            await foreach (var response in etcd.WatchAsync(history.Revision + 1, cancellation))
+        var revision = copy.View.Revision;
+        var theirs = await RetryAsync(() => etcd.HashAsync(revision.Value, stopping), stopping);
+        copy.Require(
+            new()
             {
-                if (response.Header.ClusterId != Cluster)
-                    throw new MigrationException(
-                        $"the response came from a different cluster ({response.Header.ClusterId:x} instead of"
-                            + $" {Cluster:x}); restart the migration"
-                    );
-                if (response.Canceled && response.CompactRevision > history.Revision)
-                {
-                    log(
-                        RestartReason =
-                            $"etcd compacted up to revision {response.CompactRevision} before those changes were"
-                            + $" replicated; restarting from a new snapshot. If this recurs, compact etcd less"
-                            + $" often until the migration is complete"
-                    );
-                    return false;
-                }
-                if (response.Canceled)
-                    throw new MigrationException($"etcd canceled the watch: {response.CancelReason}");
-                await history.ApplyAsync(response.Events);
-                if (history.Revision >= lastCompactionCheck + RevisionsBetweenCompactions)
-                {
-                    lastCompactionCheck = history.Revision;
-                    history.Compact(await etcd.GetCompactRevisionAsync(cancellation));
-                }
-                if (history.Revision >= until)
-                    break;
+                Trim = new() { Revision = theirs.CompactRevision, Compact = true },
             }
-        }
-        return true;
-    }
-
-    async Task<uint> CompareAsync(StateMachine state, WatchReplayer history, CancellationToken stopping)
-    {
-        var etcdHash = await etcd.HashAsync(history.Revision, stopping);
-        history.Compact(etcdHash.CompactRevision);
-        var copyHash = state.View.HashKv(new(history.Revision));
-        return copyHash.Hash == etcdHash.Hash && copyHash.Compacted.Value == etcdHash.CompactRevision
-            ? copyHash.Hash
+        );
+        var own = copy.View.HashKv(revision);
+        return own.Hash == theirs.Hash && own.Compacted.Value == theirs.CompactRevision
+            ? own.Hash
             : throw new MigrationException(
-                $"the migrated data differs from etcd at revision {history.Revision}: hash {copyHash.Hash} (etcd:"
-                    + $" {etcdHash.Hash}), compaction revision {copyHash.Compacted} (etcd: {etcdHash.CompactRevision});"
-                    + $" restart the migration"
+                $"the migrated data differs from etcd at revision {revision}: hash {own.Hash} (etcd: {theirs.Hash}),"
+                    + $" compaction revision {own.Compacted} (etcd: {theirs.CompactRevision}); restart the migration"
             );
     }
+
+    async Task UnfenceAsync(EtcdSource source)
+    {
+        using var timeout = new CancellationTokenSource(UnfenceTimeout);
+        try
+        {
+            await RetryAsync(
+                async () =>
+                {
+                    await source.UnfenceAsync(new() { Attempt = new() }, timeout.Token);
+                    return true;
+                },
+                timeout.Token
+            );
+            log("etcd accepts writes again");
+        }
+        catch (Exception e) when (e is OperationCanceledException or ReplicationException)
+        {
+            log("etcd is not responding and is still read-only; run `etcdctl alarm disarm` to re-enable writes");
+        }
+    }
+
+    async Task<T> RetryAsync<T>(Func<Task<T>> action, CancellationToken canceled)
+    {
+        while (true)
+        {
+            try
+            {
+                return await action();
+            }
+            catch (ReplicationException e) when (e.IsOutdated || e.Problem.Reason == ProblemReason.SourceUnreachable)
+            {
+                if (!e.IsOutdated)
+                    log($"etcd is unreachable, retrying: {e.Message}");
+                await UntilReachableAsync(canceled);
+                if (!e.IsOutdated)
+                    log("etcd is reachable again");
+            }
+        }
+    }
+
+    async Task UntilReachableAsync(CancellationToken canceled)
+    {
+        while (true)
+        {
+            await Task.Delay(RetryDelay, canceled);
+            try
+            {
+                await etcd.HeaderAsync(canceled);
+                return;
+            }
+            catch (ReplicationException e) when (e.Problem.Reason == ProblemReason.SourceUnreachable)
+            {
+                // The outage has already been logged.
+            }
+        }
+    }
+
+    static async Task UntilAsync(Func<bool> condition, CancellationToken canceled)
+    {
+        while (!condition())
+            await Task.Delay(ProgressInterval, canceled);
+    }
+
+    static Command CommandOf(LinkRequest request) => new() { Replication = new() { Request = request } };
 }
 
 enum MigrationStage

@@ -2,11 +2,15 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Store.Agent;
 using Store.Agent.Startup;
 using Store.Config;
+using Store.Protocol.Etcdserverpb;
+using Store.Replication.Following;
+using Store.Replication.Sources;
 using Store.Storage;
 
 namespace Store.Commands.Migrate;
@@ -20,7 +24,7 @@ namespace Store.Commands.Migrate;
 /// <param name="switchFile">The file that triggers the switchover when it contains "true".</param>
 /// <param name="pod">The identity of the current pod, or <c>null</c> when not running in a pod.</param>
 sealed class UnattendedMigration(
-    Func<Action<string>, EtcdSource> open,
+    Func<EtcdClient> open,
     ServerOptions member,
     string switchFile,
     PodIdentity? pod,
@@ -55,7 +59,7 @@ sealed class UnattendedMigration(
     {
         try
         {
-            using var etcd = open(log);
+            using var etcd = open();
             if (pod is not null)
                 await RejectCircularDependencyAsync(etcd, pod, stopping);
             var migration = new Migration(
@@ -81,9 +85,10 @@ sealed class UnattendedMigration(
         {
             var reason = e switch
             {
-                MigrationException known => known.Reason,
-                BackupException => MigrationFailure.CredentialsInvalid,
-                _ => MigrationFailure.Failed,
+                MigrationException known => known.Failure,
+                ReplicationException known => known.Failure,
+                BackupException => SourceFailure.CredentialsInvalid,
+                _ => SourceFailure.Failed,
             };
             if (report.Message != e.Message)
                 log(e.Message);
@@ -96,18 +101,46 @@ sealed class UnattendedMigration(
     /// Rejects the migration if the source etcd stores the data of the Kubernetes cluster in which this pod runs. That
     /// Kubernetes cluster would be read-only during the switchover and could not complete the migration.
     /// </summary>
-    static async Task RejectCircularDependencyAsync(EtcdSource etcd, PodIdentity pod, CancellationToken stopping)
+    static async Task RejectCircularDependencyAsync(EtcdClient etcd, PodIdentity pod, CancellationToken stopping)
     {
-        if (
-            await etcd.ValuesAsync($"/pods/{pod.Namespace}/{pod.Name}", stopping)
-                .AnyAsync(stored => stored.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(pod.Uid)) >= 0, stopping)
-        )
+        if (await StoresPodAsync(etcd, pod, stopping))
             throw new MigrationException(
                 "the source etcd backs the Kubernetes cluster that runs this pod, so the switchover would make that"
                     + " cluster read-only; run `store kubeadm migrate` or `store migrate` on the etcd nodes"
                     + " instead",
-                MigrationFailure.CircularDependency
+                SourceFailure.CircularDependency
             );
+    }
+
+    /// <summary>Searches all keys, because the API server's prefix is not known.</summary>
+    static async Task<bool> StoresPodAsync(EtcdClient etcd, PodIdentity pod, CancellationToken stopping)
+    {
+        const int PageKeys = 10_000;
+        var (suffix, uid) = (
+            ByteString.CopyFromUtf8($"/pods/{pod.Namespace}/{pod.Name}"),
+            ByteString.CopyFromUtf8(pod.Uid)
+        );
+        var range = new RangeRequest
+        {
+            Key = EtcdClient.Zero,
+            RangeEnd = EtcdClient.Zero,
+            KeysOnly = true,
+            Limit = PageKeys,
+        };
+        while (true)
+        {
+            var page = await etcd.RangeAsync(range, stopping);
+            foreach (var key in page.Kvs.Select(pair => pair.Key).Where(key => key.Span.EndsWith(suffix.Span)))
+                if (
+                    (await etcd.RangeAsync(new() { Key = key }, stopping)).Kvs.Any(pair =>
+                        pair.Value.Span.IndexOf(uid.Span) >= 0
+                    )
+                )
+                    return true;
+            if (!page.More)
+                return false;
+            range.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
+        }
     }
 
     async Task UntilRequestedAsync(CancellationToken cancellation)
@@ -137,20 +170,20 @@ sealed class UnattendedMigration(
     }
 
     /// <summary>Periodically compares the copy's revision with etcd's and updates the reported status.</summary>
-    async Task UpdateStatusAsync(EtcdSource etcd, Migration migration, CancellationToken ending)
+    async Task UpdateStatusAsync(EtcdClient etcd, Migration migration, CancellationToken ending)
     {
         // The most recent timestamp at which the copy was known to be up to date with etcd.
         long? caughtUpAt = null;
         while (true)
         {
             var requestedAt = Stopwatch.GetTimestamp();
-            MigrationException? failure = null;
+            ReplicationException? failure = null;
             long? newest = null;
             try
             {
-                newest = await etcd.RevisionAsync(ending);
+                newest = (await etcd.StatusAsync(ending)).Header.Revision;
             }
-            catch (MigrationException e)
+            catch (ReplicationException e)
             {
                 failure = e;
             }
@@ -170,7 +203,7 @@ sealed class UnattendedMigration(
                 LagSeconds = caughtUpAt is { } timestamp
                     ? (long)Stopwatch.GetElapsedTime(timestamp).TotalSeconds
                     : null,
-                Reason = failure?.Reason.ToString() ?? (isCopied ? null : report.Reason),
+                Reason = failure?.Failure.ToString() ?? (isCopied ? null : report.Reason),
                 Message = failure?.Message ?? (isCopied ? null : migration.RestartReason ?? report.Message),
             };
         }
@@ -204,7 +237,7 @@ sealed record MigrationStatus
     /// <summary>The replication lag: the number of seconds since the copy was last known to be up to date.</summary>
     public long? LagSeconds { get; init; }
 
-    /// <summary>The name of a <see cref="MigrationFailure"/>, or <c>null</c> if there is no error.</summary>
+    /// <summary>The name of a <see cref="SourceFailure"/>, or <c>null</c> if there is no error.</summary>
     public string? Reason { get; init; }
     public string? Message { get; init; }
 }

@@ -1,0 +1,143 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Agent.Members;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
+using Store.Protocol.Replication;
+using Store.Replication.Following;
+using Store.State;
+
+namespace Store.Replication.Sources;
+
+/// <summary>The changes that a watch has returned, and the leases that they refer to.</summary>
+sealed record WatchedChanges(ByteString Changes, long Revision, IReadOnlySet<long> Leases);
+
+/// <summary>
+/// Reads etcd's changes from a watch of all keys. The watch stays open between reads, because etcd serves a new watch
+/// from its history, which is slower and may have been compacted.
+/// </summary>
+sealed class EtcdWatch(EtcdClient etcd) : IDisposable
+{
+    /// <summary>The limit for the next response. The member is known to have the changes, so it is not idle.</summary>
+    static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(2);
+
+    AsyncDuplexStreamingCall<WatchRequest, WatchResponse>? call;
+    MemberClient? member;
+    long position;
+
+    /// <summary>Why the last read returned <c>null</c>.</summary>
+    public string Interruption { get; private set; } = "";
+
+    /// <summary>
+    /// Returns whole revisions until <paramref name="until"/> or the size limit is reached, or <c>null</c> if etcd no
+    /// longer has them. A unary call must precede it, because a watch does not renew an expired auth token.
+    /// </summary>
+    public async Task<WatchedChanges?> ReadAsync(long after, long until, CancellationToken cancellationToken)
+    {
+        WatchedChanges? read = null;
+        try
+        {
+            if (call is null || position != after || member != etcd.Current)
+                await OpenAsync(after, cancellationToken);
+            return read = await CollectAsync(until, cancellationToken);
+        }
+        catch (Exception e) when (SourceErrors.IsExpected(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw SourceErrors.Explain(e, member!.Options.Endpoint);
+        }
+        finally
+        {
+            if (read is null)
+                Dispose();
+        }
+    }
+
+    public void Dispose()
+    {
+        call?.Dispose();
+        call = null;
+    }
+
+    async Task OpenAsync(long after, CancellationToken cancellationToken)
+    {
+        Dispose();
+        (member, position) = (etcd.Current, after);
+        call = await member.InvokeAsync(
+            (channel, headers) =>
+                Task.FromResult(
+                    new Watch.WatchClient(channel).Watch(headers, cancellationToken: CancellationToken.None)
+                ),
+            cancellationToken
+        );
+        // The watch starts one revision early. If the first revision of a watch is the compacted one, older etcd
+        // versions omit its deletions instead of canceling the watch.
+        var create = new WatchCreateRequest
+        {
+            Key = EtcdClient.Zero,
+            RangeEnd = EtcdClient.Zero,
+            StartRevision = after,
+        };
+        try
+        {
+            await call.RequestStream.WriteAsync(new() { CreateRequest = create }, cancellationToken);
+        }
+        catch (InvalidOperationException)
+        {
+            // The call has already ended. The next read reports why.
+        }
+    }
+
+    async Task<WatchedChanges?> CollectAsync(long until, CancellationToken cancellationToken)
+    {
+        var (changes, leases) = (new ChangeCodec(), new HashSet<long>());
+        while (position < until && changes.Bytes < ChangeReader.DefaultPullBytes)
+        {
+            var response = await NextAsync(cancellationToken);
+            if (response.Canceled && response.CompactRevision == 0)
+                throw new ReplicationException(
+                    ProblemReason.SourceUnreachable,
+                    $"etcd canceled the watch: {response.CancelReason}"
+                );
+            if (response.Canceled)
+                return Interrupt(
+                    $"etcd compacted up to revision {response.CompactRevision} before those changes were replicated"
+                );
+            var known = position;
+            foreach (
+                var revision in response
+                    .Events.Where(change => change.Kv.ModRevision > known)
+                    .GroupBy(change => change.Kv.ModRevision)
+            )
+            {
+                if (revision.Key != ++position)
+                    return Interrupt($"revision {position} is missing from etcd's watch stream");
+                foreach (var (sub, change) in revision.Index())
+                    changes.Add(
+                        new(
+                            new(new(position), sub),
+                            change.Type == Event.Types.EventType.Delete,
+                            change.Kv.ToByteArray()
+                        )
+                    );
+                leases.UnionWith(revision.Select(change => change.Kv.Lease).Where(lease => lease != 0));
+            }
+        }
+        return new(changes.Take(), position, leases);
+    }
+
+    async Task<WatchResponse> NextAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ResponseTimeout);
+        return await call!.ResponseStream.MoveNext(timeout.Token)
+            ? call.ResponseStream.Current
+            : throw new ReplicationException(ProblemReason.SourceUnreachable, "etcd closed the watch");
+    }
+
+    WatchedChanges? Interrupt(string reason)
+    {
+        Interruption = reason;
+        return null;
+    }
+}

@@ -1,0 +1,53 @@
+using Grpc.Core;
+using Store.Agent.Members;
+using Store.Protocol.Replication;
+
+namespace Store.Replication.Sources;
+
+/// <summary>The members of a source cluster. A call is repeated on the other members if one is unreachable.</summary>
+sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
+{
+    volatile int current;
+
+    /// <summary>The member that receives the next call.</summary>
+    public MemberClient Current => members[current];
+
+    /// <param name="timeout">The limit for each member, or <c>null</c> to rely on the connection's keepalive.</param>
+    /// <param name="expected">The status code for which <c>null</c> is returned.</param>
+    public async Task<T?> CallAsync<T>(
+        Func<ChannelBase, CallOptions, Task<T>> call,
+        TimeSpan? timeout,
+        StatusCode? expected,
+        CancellationToken cancellationToken
+    )
+        where T : class
+    {
+        for (var (index, remaining) = (current, members.Count - 1); ; remaining--)
+        {
+            var member = members[index];
+            try
+            {
+                return await member.InvokeAsync(
+                    (channel, headers) => call(channel, new(headers, DateTime.UtcNow + timeout, cancellationToken)),
+                    cancellationToken
+                );
+            }
+            catch (Exception e) when (SourceErrors.IsExpected(e))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                if (expected is not null && SourceErrors.CodeOf(e) == expected)
+                    return null;
+                var explained = SourceErrors.Explain(e, member.Options.Endpoint);
+                if (remaining == 0 || explained.Problem.Reason != ProblemReason.SourceUnreachable)
+                    throw explained;
+                current = index = (index + 1) % members.Count;
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var member in members)
+            member.Dispose();
+    }
+}

@@ -1,0 +1,71 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.Raft;
+using Store.Replication.Following;
+using Store.State;
+
+namespace Store.Commands.Migrate;
+
+/// <summary>
+/// Lets a follower write to a data directory on which no member runs yet. Commands are applied without a Raft log,
+/// because an unfinished directory is discarded.
+/// </summary>
+sealed class StagedTarget(StateMachine state) : IChangeTarget
+{
+    const int CompactionBatchRows = 10_000;
+
+    /// <summary>Serializes the follower's steps and the request to switch over.</summary>
+    readonly Lock gate = new();
+
+    public StateView View => state.View;
+
+    public long QuotaBytes => 0;
+
+    public int MaxBatchBytes => 16 << 20;
+
+    public long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
+    public Task<StoreError> ReadIndexAsync(CancellationToken cancellationToken) => Task.FromResult(StoreError.None);
+
+    public Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken) =>
+        Task.FromResult(Apply(new() { Replication = command }));
+
+    public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken) =>
+        Task.Run(
+            () =>
+            {
+                using var pinned = View.Pin();
+                return ContentHash.Of(
+                    pinned,
+                    tenant,
+                    pinned.View.Revision.Value,
+                    after,
+                    cancellationToken.ThrowIfCancellationRequested
+                );
+            },
+            cancellationToken
+        );
+
+    public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) => Task.Delay(delay, cancellationToken);
+
+    /// <summary>Applies a command that cannot fail in the state in which it is used.</summary>
+    public void Require(Command command)
+    {
+        if (Apply(command) is not StoreError.None and var error)
+            throw new MigrationException($"the migrated data could not be updated: {error}; restart the migration");
+    }
+
+    StoreError Apply(Command command)
+    {
+        lock (gate)
+        {
+            Entry entry = new(state.AppliedTerm, state.Applied.Next, EntryKind.Normal, command.ToByteArray());
+            var error = state.Apply([entry], static _ => false)[0].Error;
+            while (state.CompactBatch(CompactionBatchRows)) { }
+            return error;
+        }
+    }
+}
