@@ -125,7 +125,7 @@ sealed class UnreliableProxy : IAsyncDisposable
     async Task CopyAsync(TcpClient from, TcpClient to, long budget)
     {
         var buffer = new byte[64 << 10];
-        while (await from.GetStream().ReadAsync(buffer, stopping.Token) is > 0 and var count)
+        while (await from.GetStream().ReadAsync(buffer, stopping.Token) is > 0 and var count && FaultRate < 1)
         {
             var part = (int)Math.Min(count, budget);
             await to.GetStream().WriteAsync(buffer.AsMemory(0, part), stopping.Token);
