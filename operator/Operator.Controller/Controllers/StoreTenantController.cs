@@ -151,7 +151,12 @@ sealed partial class StoreTenantController(
     /// <returns>
     /// <c>null</c> if the status is up to date; otherwise the result that the reconcile should return.
     /// </returns>
-    async Task<Result?> ReportAsync(TenantView view, ConditionValue ready, ConditionValue? move, CancellationToken cancellation)
+    async Task<Result?> ReportAsync(
+        TenantView view,
+        ConditionValue ready,
+        ConditionValue? move,
+        CancellationToken cancellation
+    )
     {
         var (tenant, status) = (view.Tenant, TenantReport.Build(view, ready, move));
         if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(tenant.Status ?? new()))

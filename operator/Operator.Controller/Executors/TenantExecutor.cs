@@ -73,7 +73,10 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence
     async Task<ReconcileError?> DeleteDataAsync(TenantClient client, StoreTenant tenant, CancellationToken cancellation)
     {
         var (live, error) = caches.Update(await api.GetAsync<StoreTenant>(ObjectKey.Of(tenant), cancellation));
-        return live?.Uid() == tenant.Uid() && live.Generation() == tenant.Generation() && live.HostCluster == tenant.HostCluster
+        return
+            live?.Uid() == tenant.Uid()
+            && live.Generation() == tenant.Generation()
+            && live.HostCluster == tenant.HostCluster
             ? await client.DeleteAsync(tenant.StoreName)
             : ObjectWriter.IgnoreOutdated(error);
     }

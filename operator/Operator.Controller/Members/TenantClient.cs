@@ -207,7 +207,8 @@ sealed class TenantClient(MemberSession member)
                 TenantState.Moved => TenantPhase.Moved,
                 _ => TenantPhase.Active,
             },
-            WasReceived = tenant is { State: TenantState.Active, Operation: { State: TenantState.Receiving, Failure: "" } },
+            WasReceived =
+                tenant is { State: TenantState.Active, Operation: { State: TenantState.Receiving, Failure: "" } },
             Users = tenant.Users,
             Limits = Read(tenant.Limits),
             EffectiveQuota = tenant.EffectiveLimits?.QuotaBytes ?? 0,

@@ -90,7 +90,10 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     )
     {
         var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
-        var (view, key) = (new TenantView(tenant, now, clusterDomain) { ClusterRef = reference }, ObjectKey.Of(reference));
+        var (view, key) = (
+            new TenantView(tenant, now, clusterDomain) { ClusterRef = reference },
+            ObjectKey.Of(reference)
+        );
         if (caches.Clusters.Get(key) is not { } cached)
         {
             // Only the API server can confirm that the cluster does not exist.

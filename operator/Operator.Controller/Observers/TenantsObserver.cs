@@ -49,10 +49,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
             where !report.Value.Learner
             orderby report.Key.Number
             select report.Key.ClientUrl(view.Namespace, "https");
-        var access =
-            member.Tls is { } tls && password is not null
-                ? new SourceAccess([.. urls], tls, password)
-                : null;
+        var access = member.Tls is { } tls && password is not null ? new SourceAccess([.. urls], tls, password) : null;
         hosts.Publish(new TenantHost(cluster, member, summary.EffectiveDefaults) { Access = access });
         var orphans = await FindOrphanedUsersAsync(view, tenants, cancellation);
         return view.With(summary with { OrphanedUsers = orphans });

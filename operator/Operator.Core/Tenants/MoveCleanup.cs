@@ -79,7 +79,12 @@ static class MoveCleanup
     /// lost the data.
     /// </summary>
     static bool HasData(TenantView view) =>
-        view.Stored is { IsManaged: true, Operation: not null, Phase: TenantPhase.Active or TenantPhase.Restoring or TenantPhase.Importing };
+        view.Stored
+            is {
+                IsManaged: true,
+                Operation: not null,
+                Phase: TenantPhase.Active or TenantPhase.Restoring or TenantPhase.Importing
+            };
 
     /// <summary>Removes the peer's copy, user and CA. Returns <c>null</c> if nothing is left to remove.</summary>
     /// <param name="isObsolete">Whether the peer's tenant is the move's copy. Any other tenant is left alone.</param>

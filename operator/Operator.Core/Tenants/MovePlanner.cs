@@ -65,7 +65,7 @@ static class MovePlanner
     static MovePlan Advance(TenantView source, TenantView target, TenantMoveStatus move)
     {
         if (HasSwitched(source, target, move))
-            return MovePlan.Urgent(CopyCA(source, target) ?? Commit(move));
+            return MovePlan.Urgent(CopyCA(source, target) ?? (TenantStep)Commit(move));
         if (FindCancellation(source, target, move) is { } cause)
         {
             var canceling = Enter(Canceling, source, move) with { Progress = null };
@@ -139,7 +139,7 @@ static class MovePlanner
         && target.IsObserved
         && !(target.Stored is { Phase: TenantPhase.Receiving } copy && copy.IsCopyOf(move));
 
-    static TenantStep? CopyCA(TenantView source, TenantView target) =>
+    static MoveStep.AtPeer? CopyCA(TenantView source, TenantView target) =>
         TenantCA.Copy(source, target) is { } write ? new MoveStep.AtPeer(write) : null;
 
     static MoveStep.Record Commit(TenantMoveStatus move) =>

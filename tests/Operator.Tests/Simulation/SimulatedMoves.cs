@@ -81,7 +81,8 @@ sealed class SimulatedMoves(SimulatedUsers users)
             },
         };
 
-    Link LinkOf(string name) => moves.GetValueOrDefault(name)?.Link ?? throw new SimulatedRejection(NotFound, "no link");
+    Link LinkOf(string name) =>
+        moves.GetValueOrDefault(name)?.Link ?? throw new SimulatedRejection(NotFound, "no link");
 
     void Follow(SimulatedStore store, FollowRequest request)
     {

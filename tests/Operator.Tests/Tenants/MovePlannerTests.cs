@@ -30,13 +30,25 @@ public sealed class MovePlannerTests
     {
         ["the source does not trust the target"] = (view => Distrusting(view), TenantReasons.MoveNotAllowed),
         ["the target does not trust the source"] = (InPeer(Distrusting), TenantReasons.MoveNotAllowed),
-        ["the source denies the namespace"] = (view => view with { IsAllowed = false }, TenantReasons.NamespaceNotAllowed),
-        ["the target denies the namespace"] = (InPeer(peer => peer with { IsAllowed = false }), TenantReasons.NamespaceNotAllowed),
+        ["the source denies the namespace"] = (
+            view => view with { IsAllowed = false },
+            TenantReasons.NamespaceNotAllowed
+        ),
+        ["the target denies the namespace"] = (
+            InPeer(peer => peer with { IsAllowed = false }),
+            TenantReasons.NamespaceNotAllowed
+        ),
         ["the target is missing"] = (InPeer(Gone), TenantReasons.ClusterNotFound),
         ["the source is missing"] = (view => Gone(view), TenantReasons.ClusterNotFound),
         ["the target has the tenant"] = (InPeer(peer => peer with { Stored = Promoted }), TenantReasons.TenantConflict),
-        ["the target has too many tenants"] = (InPeer(peer => peer with { TenantsAhead = 10 }), TenantReasons.TooManyTenants),
-        ["the stored quota is too large"] = (view => view with { Stored = Active with { Limits = new(3L << 30) } }, TenantReasons.LimitNotAllowed),
+        ["the target has too many tenants"] = (
+            InPeer(peer => peer with { TenantsAhead = 10 }),
+            TenantReasons.TooManyTenants
+        ),
+        ["the stored quota is too large"] = (
+            view => view with { Stored = Active with { Limits = new(3L << 30) } },
+            TenantReasons.LimitNotAllowed
+        ),
         ["a restore is starting"] = (view => view with { HasRestore = true }, TenantReasons.Moving),
     };
 
@@ -88,7 +100,10 @@ public sealed class MovePlannerTests
     public void A_cancellation_leaves_a_tenant_that_is_not_its_copy()
     {
         var other = Promoted with { Operation = Fenced.Operation };
-        Assert.Equal("MoveCanceled", Recorded(View(Canceling, Fenced with { Phase = TenantPhase.Active }, other)).Event);
+        Assert.Equal(
+            "MoveCanceled",
+            Recorded(View(Canceling, Fenced with { Phase = TenantPhase.Active }, other)).Event
+        );
     }
 
     [Fact]
@@ -100,7 +115,10 @@ public sealed class MovePlannerTests
             IsFencing = true,
             Problem = new(LinkProblemKind.SourceUnreachable, "unreachable"),
         };
-        Assert.Equal(new MoveStep.Cancel(Force: true), MovePlanner.Decide(View(Canceling, Fenced, Receiving, stuck)).Step);
+        Assert.Equal(
+            new MoveStep.Cancel(Force: true),
+            MovePlanner.Decide(View(Canceling, Fenced, Receiving, stuck)).Step
+        );
     }
 
     [Theory]
@@ -110,7 +128,11 @@ public sealed class MovePlannerTests
     {
         var restore = new StoreRestore
         {
-            Spec = new() { TenantRef = new() { Name = "app" }, Revision = 4 },
+            Spec = new()
+            {
+                TenantRef = new() { Name = "app" },
+                Revision = 4,
+            },
         };
         var view = View(phase, Active, Receiving, Following);
         Assert.Equal(expected, TenantRestoreRun.Decide(restore, new(view, null), World.Now).Status.Phase);
@@ -145,7 +167,12 @@ public sealed class MovePlannerTests
         };
         var tenant = new StoreTenant
         {
-            Metadata = new V1ObjectMeta { Name = "app", NamespaceProperty = "team", Finalizers = [StoreTenant.Finalizer] },
+            Metadata = new V1ObjectMeta
+            {
+                Name = "app",
+                NamespaceProperty = "team",
+                Finalizers = [StoreTenant.Finalizer],
+            },
             Spec = TenantWorld.Spec with { ClusterRef = B },
             Status = new() { ClusterRef = phase == Draining ? B : A, Move = phase is null ? null : move },
         };

@@ -45,7 +45,9 @@ public sealed class TenantMoveTests : IDisposable
         }
 
         Assert.InRange(world.Simulation.Crashes, writes - 1, writes);
-        Assert.DoesNotContain(world.Simulation.Writes.Writes, write => write.StartsWith("DELETE services", StringComparison.Ordinal));
+        Assert.DoesNotContain(world.Simulation.Writes.Writes, write =>
+            write.StartsWith("DELETE services", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -72,7 +74,10 @@ public sealed class TenantMoveTests : IDisposable
     public void The_status_shows_the_progress_while_the_tenant_stays_ready()
     {
         Hold(isFenced: false);
-        Assert.Equal((Cluster, 10, 40), (world.Tenant.HostCluster.Name, Move!.Progress!.CopiedBytes, Move.Progress.TotalBytes));
+        Assert.Equal(
+            (Cluster, 10, 40),
+            (world.Tenant.HostCluster.Name, Move!.Progress!.CopiedBytes, Move.Progress.TotalBytes)
+        );
         Assert.Equal("Moving", world.Condition(ConditionTypes.Reconciling)?.Reason);
         Assert.Equal("True", world.Condition(ConditionTypes.Ready)?.Status);
         Assert.InRange(world.WritesDuring(world.Resync).Count, 1, 17);
@@ -223,7 +228,9 @@ public sealed class TenantMoveTests : IDisposable
 
     void RunUntilCause(Reason reason) =>
         world.RunUntil(() =>
-            Reasons.FromCondition(world.Condition(ConditionTypes.Stalled) ?? world.Condition(ConditionTypes.Reconciling)) == reason
+            Reasons.FromCondition(
+                world.Condition(ConditionTypes.Stalled) ?? world.Condition(ConditionTypes.Reconciling)
+            ) == reason
         );
 
     void AssertSettlesIn(string cluster)

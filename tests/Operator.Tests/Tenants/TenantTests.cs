@@ -176,7 +176,12 @@ public sealed class TenantTests
         if (existing == "Service")
             world.Create(new V1Service { Metadata = Named("app-tenant"), Spec = new() });
         if (existing == "CA")
-            world.Create(new V1Secret { Metadata = Named(TenantNames.CASecret(world.Tenant, Spec.ClusterRef), Simulation.Namespace) });
+            world.Create(
+                new V1Secret
+                {
+                    Metadata = Named(TenantNames.CASecret(world.Tenant, Spec.ClusterRef), Simulation.Namespace),
+                }
+            );
 
         var writes = world.WritesDuring(() =>
         {

@@ -7,6 +7,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Xunit;
 
@@ -112,6 +113,35 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         await cluster.Root.Tenants.CreateAsync(new() { Name = "new", Users = { "old" } }, cancellationToken: Canceled);
 
         Assert.Equal(StatusCode.PermissionDenied, await PutAsync(channel));
+    }
+
+    [Fact]
+    public async Task An_idle_connection_is_closed_when_the_copy_of_a_moved_tenant_is_deleted()
+    {
+        await CreateAsync("gone", ca.Pem);
+        var channel = Connect("gone.test", ca.SignClient("gone"));
+        Assert.Equal(StatusCode.OK, await PutAsync(channel));
+        var source = new ReplicationSource.ReplicationSourceClient(cluster.Root.Invoker);
+        var info = await source.DescribeAsync(new() { Tenant = "gone" }, cancellationToken: Canceled);
+        var attempt = new Attempt { Link = 1, Number = 1 };
+        await source.FenceAsync(
+            new() { Identity = State.Lineage.IdentityOf(info), Attempt = attempt },
+            cancellationToken: Canceled
+        );
+
+        await cluster.Root.Tenants.DeleteAsync(new() { Name = "gone", WithData = true }, cancellationToken: Canceled);
+
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (
+            (await cluster.Root.Tenants.ListAsync(new(), cancellationToken: Canceled)).Tenants.Any(tenant =>
+                tenant.Name == "gone"
+            )
+        )
+            await pace.WaitForNextTickAsync(timeout.Token);
+        // The old connection is denied, whereas a new one fails in the handshake.
+        while (await PutAsync(channel) == StatusCode.PermissionDenied)
+            await pace.WaitForNextTickAsync(timeout.Token);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using LocalCluster;
 using Xunit;
 
@@ -22,7 +23,9 @@ public sealed class KubernetesMoveCrashTests(KubernetesDemo demo, ITestOutputHel
         var plane = new MovingControlPlane(Plane, output);
         await plane.RunAsync(async request =>
         {
-            var spec = (await Kubectl.GetAsync("deployment", "store-operator", "-n", OperatorNamespace)).GetProperty("spec");
+            var spec = (await Kubectl.GetAsync("deployment", "store-operator", "-n", OperatorNamespace)).GetProperty(
+                "spec"
+            );
             var container = spec.GetProperty("template").GetProperty("spec").GetProperty("containers")[0];
             string[] flags = [.. container.GetProperty("args").EnumerateArray().Select(flag => flag.GetString()!)];
             await ScaleOperatorAsync(0);
@@ -30,7 +33,15 @@ public sealed class KubernetesMoveCrashTests(KubernetesDemo demo, ITestOutputHel
             var killing = Task.FromResult(0);
             try
             {
-                await Kubectl.RunAsync("wait", "pods", "--all", "-n", OperatorNamespace, "--for=delete", "--timeout=100s");
+                await Kubectl.RunAsync(
+                    "wait",
+                    "pods",
+                    "--all",
+                    "-n",
+                    OperatorNamespace,
+                    "--for=delete",
+                    "--timeout=100s"
+                );
                 await request();
                 killing = KillAtEveryStepAsync(flags, stop.Token);
                 await plane.UntilAsync(plane.IsServedByTarget);
@@ -79,7 +90,10 @@ public sealed class KubernetesMoveCrashTests(KubernetesDemo demo, ITestOutputHel
     }
 
     static string? StepOf(string line) =>
-        line.Split($"StoreTenant {Plane}/{TenantClusterFixture.Tenant}: ") is [_, var step] ? step.Split('"')[0] : null;
+        JsonNode.Parse(line)!["State"] is { } state
+        && (string?)state["Tenant"] == $"{Plane}/{TenantClusterFixture.Tenant}"
+            ? (string?)state["Step"]
+            : null;
 
     /// <summary>Every process has the same identity, so it takes over the Lease at once.</summary>
     static Process StartOperator(string[] flags) =>
@@ -87,7 +101,11 @@ public sealed class KubernetesMoveCrashTests(KubernetesDemo demo, ITestOutputHel
             new ProcessStartInfo(
                 "dotnet",
                 [
-                    Path.Combine(Binaries.RepositoryRoot, Environment.GetEnvironmentVariable("OPERATOR_DIR") ?? "out/operator", "store-operator.dll"),
+                    Path.Combine(
+                        Binaries.RepositoryRoot,
+                        Environment.GetEnvironmentVariable("OPERATOR_DIR") ?? "out/operator",
+                        "store-operator.dll"
+                    ),
                     .. flags,
                     $"--metrics-port={Ports.Allocate()}",
                     $"--health-port={Ports.Allocate()}",

@@ -13,14 +13,14 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
 {
     const string ConfigMaps = "namespaces/shop/configmaps";
 
-    /// <summary>Events have no watch cache, so their connection to the store stays idle during the move.</summary>
+    /// <summary>Events have no watch cache, so no watch makes their connection follow the tenant.</summary>
     const string Events = "namespaces/shop/events";
 
     string Source => $"{plane}-source";
 
     string Target => $"{plane}-target";
 
-    /// <summary>Requests the move, and verifies the control plane after <paramref name="move"/> has completed.</summary>
+    /// <summary>Verifies the control plane until and after <paramref name="move"/> has completed.</summary>
     /// <param name="move">Gets the function that requests the move, and waits for the move's result.</param>
     public async Task RunAsync(Func<Func<Task>, Task> move)
     {
@@ -29,7 +29,10 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
         await Kubectl.RunAsync("create", "namespace", plane);
         await ApplyTenantAsync(Source);
         var status = await UntilAsync(StoreClusterFixture.Ready);
-        var (endpoint, secret) = (status.GetProperty("endpoints")[0].GetString()!, await ReadSecretAsync(plane, Tenant));
+        var (endpoint, secret) = (
+            status.GetProperty("endpoints")[0].GetString()!,
+            await ReadSecretAsync(plane, Tenant)
+        );
         await using (var server = await HostedApiServer.StartAsync(plane, endpoint, Tenant))
             await RunUnderLoadAsync(server, () => move(() => ApplyTenantAsync(Target)));
         Assert.Equal(secret, await ReadSecretAsync(plane, Tenant));
@@ -51,7 +54,11 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
             "store",
             Source
         );
-        Assert.DoesNotContain("tenant-ca", await Kubectl.RunAsync("get", "secrets", "-n", Source), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "tenant-ca",
+            await Kubectl.RunAsync("get", "secrets", "-n", Source),
+            StringComparison.Ordinal
+        );
     }
 
     async Task RunUnderLoadAsync(HostedApiServer server, Func<Task> move)
@@ -69,7 +76,10 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
             async () =>
             {
                 var listed = Informer.VersionsOf(await server.SendAsync(HttpMethod.Get, ConfigMaps));
-                Assert.Equal(expected.Append("unchanged").Order(StringComparer.Ordinal), listed.Keys.Order(StringComparer.Ordinal));
+                Assert.Equal(
+                    expected.Append("unchanged").Order(StringComparer.Ordinal),
+                    listed.Keys.Order(StringComparer.Ordinal)
+                );
                 return listed.ToHashSet().SetEquals(await informer.ReadAsync()) ? null : "the informer is outdated";
             },
             TenantClusterFixture.Timeout
@@ -105,7 +115,12 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
     }
 
     /// <summary>Returns <c>null</c> if a failed attempt had already taken effect.</summary>
-    static async Task<JsonElement?> RetryAsync(HostedApiServer server, HttpMethod method, string path, object? body = null)
+    static async Task<JsonElement?> RetryAsync(
+        HostedApiServer server,
+        HttpMethod method,
+        string path,
+        object? body = null
+    )
     {
         var (result, attempts) = ((JsonElement?)null, 0);
         await Kubectl.UntilAsync(

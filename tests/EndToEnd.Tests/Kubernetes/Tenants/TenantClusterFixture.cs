@@ -116,8 +116,7 @@ public sealed class TenantClusterFixture(KubernetesDemo demo) : IAsyncLifetime
                 return
                     item.TryGetProperty("status", out status)
                     && status.TryGetProperty("observedGeneration", out var observed)
-                    && observed.GetInt64()
-                        == item.GetProperty("metadata").GetProperty("generation").GetInt64()
+                    && observed.GetInt64() == item.GetProperty("metadata").GetProperty("generation").GetInt64()
                     && predicate(status)
                     ? null
                     : $"timed out waiting for {plural}/{name} in {@namespace}: {status}";
