@@ -1,6 +1,5 @@
 using k8s.Models;
 using Operator.Api;
-using Operator.Core.Model;
 using Operator.Core.Replication;
 using Operator.Core.Restore;
 using Operator.Core.Tenants;
