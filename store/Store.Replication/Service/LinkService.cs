@@ -80,7 +80,7 @@ public sealed class LinkService(
             ? await ProposeAsync(new() { FailOver = epoch }, call)
             : Rejected(
                 $"a switchover is not possible: {obstacle}. To fail over, stop or isolate the primary and use --force."
-                    + $" Writes after {Position(node.View)} are then lost"
+                    + $" The primary's writes after {Position(node.View)} are then lost"
             );
     }
 
@@ -119,8 +119,8 @@ public sealed class LinkService(
         if (Lineage.DivergedAfter(view) is null && view.Replication.Role == ClusterRole.Primary)
             throw new RpcException(
                 Rejected(
-                    "this cluster does not know of a promotion; on the former primary, run 'store standby follow' with"
-                        + " the URLs of the new primary"
+                    "this cluster is the primary, so it has no lost writes; use the former primary, and if it has not"
+                        + " been fenced, run 'store standby follow' on it with the URLs of the new primary"
                 )
             );
         using var pages = LostWrites.Read(pinned, Lineage.DivergedAfter(view) ?? view.Revision.Value).GetEnumerator();
@@ -132,22 +132,33 @@ public sealed class LinkService(
     }
 
     /// <summary>Returns why a switchover is not possible, or <c>null</c> if it is.</summary>
+    /// <exception cref="RpcException">A failover is not possible either.</exception>
     async Task<string?> FindObstacleAsync(ReplicationView replication, RpcCall call)
     {
-        if (replication is not { Role: ClusterRole.Standby, Cluster: { } link })
-            return "this cluster is fenced and does not follow the promoted cluster";
+        const string Fenced = "this cluster is fenced and does not follow the promoted cluster";
+        if (replication.Cluster is not { } link)
+            return Fenced;
         var source = sources.SourceOf(0, link.Link);
         // The location is not probed, because a failover must not wait for an object store at the lost site.
         if (source is not null && SourceFactory.IsBackupLocation(source))
             return "the source is a backup location, through which the primary cannot be fenced";
         var (info, unusable) = await ProbeAsync(source, call);
+        var view = node.View;
         // A switchover that was already running may have completed in the meantime.
-        if (node.View.Replication.Role == ClusterRole.Primary)
+        if (view.Replication is { Role: ClusterRole.Primary } or { Cluster: null })
             return null;
-        if ((unusable ?? new LinkPlanner(node.View, info!, target.QuotaBytes).Plan(link).Problem) is { } problem)
-            return problem.Message;
-        return info!.Role == ClusterRole.Primary || node.View.Replication.Cluster is { Link.IsFencing: true }
-            ? null
+        var planner = info is null ? null : new LinkPlanner(view, info, target.QuotaBytes);
+        var problem = unusable ?? planner!.Plan(view.Replication.Cluster).Problem;
+        if (planner is { HasRival: true } && (problem is not null || view.Replication.Role == ClusterRole.Fenced))
+            throw new RpcException(
+                Rejected(
+                    "the source is serving as the primary, and a failover would leave two primaries;"
+                        + $" {problem?.Message ?? "wait until this cluster follows it"}"
+                )
+            );
+        return view.Replication.Role == ClusterRole.Fenced ? Fenced
+            : problem is not null ? problem.Message
+            : info!.Role == ClusterRole.Primary || view.Replication.Cluster.Link.IsFencing ? null
             : "the source is not the primary";
     }
 
@@ -224,12 +235,13 @@ public sealed class LinkService(
         : null;
 
     static string Position(StateView view) =>
-        view.Replication.Cluster?.Progress.RevisionTimeMs is > 0 and var time
+        Lineage.DivergedAfter(view) is { } common ? $"revision {common}"
+        : view.Replication.Cluster?.Progress.RevisionTimeMs is > 0 and var time
             ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"revision {view.Revision} ({DateTimeOffset.FromUnixTimeMilliseconds(time):yyyy-MM-ddTHH:mm:ssZ})"
             )
-            : $"revision {view.Revision}";
+        : $"revision {view.Revision}";
 
     static Status ToStatus(Problem problem) =>
         new(

@@ -110,7 +110,7 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) :
         catch (Exception e) when (SourceErrors.IsExpected(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw SourceErrors.Explain(e, member.Options.Endpoint);
+            throw SourceErrors.Explain(e, member.Options);
         }
     }
 }

@@ -44,7 +44,7 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
         catch (Exception e) when (SourceErrors.IsExpected(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw SourceErrors.Explain(e, member!.Options.Endpoint);
+            throw SourceErrors.Explain(e, member!.Options);
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Store.Agent;
+using Store.Agent.Members;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 
@@ -26,9 +27,12 @@ public static class SourceErrors
     internal static StatusCode? CodeOf(Exception failure) => RpcOf(failure)?.StatusCode;
 
     /// <summary>Explains the failure of a call to a member of a StoreCluster or of etcd.</summary>
-    internal static ReplicationException Explain(Exception failure, Uri url)
+    internal static ReplicationException Explain(Exception failure, MemberOptions member)
     {
-        var (rpc, host, detail) = (RpcOf(failure), url.Authority, Describe(failure));
+        var (rpc, host, detail) = (RpcOf(failure), member.Endpoint.Authority, Describe(failure));
+        // A stored credential is a temporary file, of which the user knows only the name.
+        if (member.CAFile is { } file)
+            detail = detail.Replace(file, Path.GetFileName(file), StringComparison.Ordinal);
         if (rpc is null && failure is BackupException)
             return Denied(SourceFailure.CredentialsInvalid, $"cannot use the credentials for {host}: {detail}");
         return (rpc is null ? failure : rpc.Status.DebugException)?.GetBaseException() switch

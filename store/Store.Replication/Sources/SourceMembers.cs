@@ -37,7 +37,7 @@ sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
                 cancellationToken.ThrowIfCancellationRequested();
                 if (expected is not null && SourceErrors.CodeOf(e) == expected)
                     return null;
-                var explained = SourceErrors.Explain(e, member.Options.Endpoint);
+                var explained = SourceErrors.Explain(e, member.Options);
                 if (remaining == 0 || explained.Problem.Reason != ProblemReason.SourceUnreachable)
                     throw explained;
                 current = index = (index + 1) % members.Count;

@@ -33,6 +33,7 @@ public sealed class ChangeReader
             Bytes = tenant is null ? view.LiveBytes : view.UsageOf(tenant.Id).Bytes,
             Tenant = tenant is null ? null : AuthStates.Of(view.Auth, tenant),
             IsSuperseded = view.Replication.IsSuperseded,
+            Incarnation = view.Cluster.Incarnation,
         };
         if (ChecksumOf(pinned, request.ChecksumRevision) is { } checksum)
             info.Checksum = checksum;

@@ -35,12 +35,21 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
 
     Kinship Kinship => Lineage.Compare(own, source.Epochs);
 
+    /// <summary>
+    /// Whether the source serves as the primary of an epoch that this cluster lacks. It would not step down for this
+    /// cluster, so a failover would leave two primaries.
+    /// </summary>
+    public bool HasRival => source.Role == ClusterRole.Primary && Kinship is Kinship.Newer or Kinship.Conflicting;
+
+    bool IsSelf => source.Incarnation != 0 && source.Incarnation == view.Cluster.Incarnation;
+
     /// <param name="checksum">The checksum of the target's latest revision, if it has one.</param>
     public LinkPlan Plan(LinkState link, uint? checksum = null) =>
         link.Tenant != 0
             ? PlanMove(link)
             : (link.Link.Stage, Kinship) switch
             {
+                _ when IsSelf => Self(),
                 (LinkStage.Copying, _) when own.Count == 0 => Copy(link),
                 (_, Kinship.Unrelated) => OtherIdentity(),
                 (LinkStage.Monitoring, Kinship.Older)
@@ -67,6 +76,8 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
     /// <param name="tenant">The name of the tenant at the target, or empty for the whole cluster.</param>
     public Problem? CheckSource(string tenant)
     {
+        if (IsSelf)
+            return Self();
         var existing = view.Auth.Tenants.Find(tenant);
         if (tenant.Length == 0)
             return MoveRules.IsEmpty(view) || own.Count == 0 ? CheckQuota(null, isMove: false, isMirror: false)
@@ -77,7 +88,7 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
         return Kinship != Kinship.Unrelated
             ? ProblemOf(
                 ProblemReason.Failed,
-                "the source is this cluster, or its primary or standby; move the tenant to an independent cluster"
+                "the source is this cluster's primary or standby; move the tenant to an independent cluster"
             )
             : CheckQuota(existing, isMove: true, existing is null or { State: Protocol.Tenants.TenantState.Moved });
     }
@@ -148,23 +159,22 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
                 + $" {source.Epochs[0].Id:x16}; correct the source, or start the standby with empty data directories"
         );
 
+    static Problem Self() =>
+        ProblemOf(ProblemReason.OtherIdentity, "the source is this cluster itself; specify the other cluster's URLs");
+
     static Problem Outdated() =>
         ProblemOf(ProblemReason.SourceNotReady, "the source is behind this cluster; specify the current primary");
 
     Problem Diverged()
     {
         var fork = Math.Min(Lineage.Fork(own, source.Epochs), view.Revision.Value);
-        var cause = Kinship == Kinship.Conflicting ? "both clusters were promoted" : "the source was promoted";
-        return new(
-            ProblemOf(
-                ProblemReason.Diverged,
-                $"{cause} at revision {fork}, and the source lacks this cluster's later writes; list them with 'store"
-                    + " standby lost-writes', and then discard them with 'store standby rejoin'"
-            )
-        )
-        {
-            CommonRevision = fork,
-        };
+        var message =
+            Kinship == Kinship.Conflicting
+                ? $"both clusters were promoted after revision {fork}; choose the one to keep, and on the other run"
+                    + " 'store standby lost-writes' and then 'store standby rejoin'"
+                : $"the source was promoted at revision {fork}, and lacks this cluster's later writes; list them with"
+                    + " 'store standby lost-writes', and then discard them with 'store standby rejoin'";
+        return new(ProblemOf(ProblemReason.Diverged, message)) { CommonRevision = fork };
     }
 
     static string MiB(long bytes) => FormattableString.Invariant($"{bytes / (double)(1 << 20):0.0} MiB");

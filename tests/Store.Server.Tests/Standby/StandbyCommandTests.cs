@@ -79,7 +79,7 @@ public sealed class StandbyCommandTests
         var revision = await a.Cluster.Root.PutAsync("/registry/secrets/shop/db", Secret);
         await a.Cluster.Root.Kv.CompactAsync(new() { Revision = revision, Physical = true }, Options);
 
-        await a.FailsAsync("standby lost-writes", "does not know of a promotion");
+        await a.FailsAsync("standby lost-writes", "has no lost writes");
         await a.FailsAsync($"standby follow {b.AsSource}", "was saved, but replication is blocked by Diverged");
 
         var table = (await a.TryAsync("standby lost-writes")).Succeeded();
@@ -117,7 +117,7 @@ public sealed class StandbyCommandTests
         a.Link.Delay = TimeSpan.Zero;
         await b.PrintsAsync("standby cancel --force", "Canceled the switchover");
         await b.PrintsAsync("standby cancel", "No switchover is pending");
-        await b.FailsAsync("standby promote", "use --force. Writes after revision 2 ");
+        await b.FailsAsync("standby promote", "use --force. The primary's writes after revision 2 ");
         await a.Cluster.Root.PutAsync("key");
     }
 

@@ -137,6 +137,10 @@ public sealed class StandbyTests
             status => status.Cluster.Progress.Problem?.Reason == ProblemReason.Diverged,
             Token
         );
+        var rival = await RejectedAsync(StatusCode.FailedPrecondition, async () =>
+            await sites.LinksOfA.PromoteAsync(new() { Force = true }, Options)
+        );
+        Assert.Contains("two primaries", rival);
         await sites.LinksOfA.RejoinAsync(new() { Revision = common + 1 }, Options);
         await sites.LinksOfA.UntilFollowingAsync(latest, Token);
         Assert.Equal(await ListAsync(b), await ListAsync(a));
@@ -155,6 +159,10 @@ public sealed class StandbyTests
         Assert.Contains("--quota-backend-bytes", await FollowAsync(StatusCode.ResourceExhausted, follow));
         Assert.Contains("ca.crt", await FollowAsync(StatusCode.FailedPrecondition, new() { Source = untrusted }));
         await FollowAsync(StatusCode.InvalidArgument, new() { Source = new() { Urls = { "store:2379" } } });
+        Assert.Contains(
+            "itself",
+            await FollowAsync(StatusCode.FailedPrecondition, new() { Source = sites.B.AsSource() })
+        );
         await sites.B.Root.PutAsync("own", "data");
         Assert.Contains("identity", await FollowAsync(StatusCode.FailedPrecondition, follow));
 

@@ -61,7 +61,7 @@ static class LinkFormat
             { Intent: LinkIntent.SwitchOver, IsFencing: true } => "switching over (the source may be fenced)",
             { Intent: LinkIntent.SwitchOver } => "switching over",
             { Stage: LinkStage.Copying } => Copying(link),
-            { Stage: LinkStage.Following } => "following",
+            { Stage: LinkStage.Following } => link.Progress.Problem is null ? "following" : "blocked",
             _ => "monitoring",
         };
 
