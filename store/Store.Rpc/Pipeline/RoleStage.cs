@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
@@ -16,6 +17,7 @@ namespace Store.Rpc.Pipeline;
 /// This check only makes requests fail early. The fence itself is in the state machine for writes, and follows the read
 /// index for linearizable reads (see <see cref="NodeCalls"/>).
 /// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and streams may hold its token.")]
 sealed class RoleStage : RpcStage
 {
     static readonly FrozenSet<string> KeyServices =

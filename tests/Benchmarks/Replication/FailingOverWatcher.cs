@@ -30,9 +30,9 @@ sealed class FailingOverWatcher(Watch.WatchClient first, Watch.WatchClient secon
 
     async Task WatchAsync(long from, CancellationToken end)
     {
-        for (; !end.IsCancellationRequested; (first, second) = (second, first))
+        for (var attempt = 0; !end.IsCancellationRequested; attempt++)
         {
-            using var call = first.Watch(cancellationToken: end);
+            using var call = (attempt % 2 == 0 ? first : second).Watch(cancellationToken: end);
             var create = new WatchCreateRequest
             {
                 Key = writer.Prefix,

@@ -13,6 +13,7 @@ sealed class FailingOverWriter(KV.KVClient first, KV.KVClient second, string pre
 {
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(5);
 
+    readonly KV.KVClient[] clusters = [first, second];
     readonly List<(ByteString Key, long Revision, long Timestamp)> acknowledged = [];
 
     public ByteString Prefix { get; } = ByteString.CopyFromUtf8(prefix + "/");
@@ -34,13 +35,13 @@ sealed class FailingOverWriter(KV.KVClient first, KV.KVClient second, string pre
             try
             {
                 var put = new PutRequest { Key = key, Value = ControlPlane.Value(256) };
-                var response = await first.PutAsync(put, cancellationToken: cancellationToken);
+                var response = await clusters[0].PutAsync(put, cancellationToken: cancellationToken);
                 acknowledged.Add((key, response.Header.Revision, Stopwatch.GetTimestamp()));
                 isDone = isLast;
             }
             catch (RpcException) when (!cancellationToken.IsCancellationRequested && !until.IsFaulted)
             {
-                (first, second) = (second, first);
+                Array.Reverse(clusters);
             }
             await Task.Delay(Interval, cancellationToken);
         }
@@ -56,7 +57,7 @@ sealed class FailingOverWriter(KV.KVClient first, KV.KVClient second, string pre
             RangeEnd = PrefixEnd,
             KeysOnly = true,
         };
-        var found = await first.RangeAsync(range, cancellationToken: cancellationToken);
+        var found = await clusters[0].RangeAsync(range, cancellationToken: cancellationToken);
         return acknowledged.Select(write => write.Key).Except(found.Kvs.Select(pair => pair.Key)).Count();
     }
 }
