@@ -14,6 +14,7 @@ using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Membership;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Operator.Core.Rollout;
 using Operator.Core.Status;
 
@@ -246,6 +247,7 @@ sealed partial class StoreClusterController(
             return Result.Soon;
         var waits =
             plan.Blocked.Any(blocked => blocked.Reason.IsTransient)
+            || diagnosis.View.Replication?.Link?.Phase == LinkPhase.Copying
             || diagnosis.View.RejectedSteps.Values.Any(step =>
                 diagnosis.View.ObservedAt - step.Since < ReportErrorAfter
             )
