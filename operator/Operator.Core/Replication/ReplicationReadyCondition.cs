@@ -31,7 +31,7 @@ static class ReplicationReadyCondition
         return Failure(view)
             ?? (
                 state is { Role: StoreRole.Standby, Link: { } link }
-                    ? Standby(link, state.Epoch)
+                    ? Standby(view, link, state.Epoch)
                     : ConditionValue.True(
                         ReplicationReasons.Primary,
                         $"the cluster is the primary in epoch {state.Epoch}"
@@ -73,12 +73,13 @@ static class ReplicationReadyCondition
     static ConditionValue? Failure(ClusterView view) =>
         LinkRules.Failure(view) is { } failure ? ConditionValue.False(failure.Reason, failure.Message) : null;
 
-    static ConditionValue Standby(LinkState link, long epoch) =>
+    static ConditionValue Standby(ClusterView view, LinkState link, long epoch) =>
         link switch
         {
             { Phase: LinkPhase.Copying } => ConditionValue.False(ReplicationReasons.Copying, "copying the source"),
             { Goal: not LinkGoal.Follow } => ConditionValue.False(Reason.SwitchingOver, "a switchover is in progress"),
-            { Lag.TotalSeconds: > MaxLagSeconds } => ConditionValue.False(
+            // Behind a backup location, the lag also grows while the primary has no writes.
+            { Lag.TotalSeconds: > MaxLagSeconds } when view.Spec.Replication?.Source?.Backup is null => ConditionValue.False(
                 ReplicationReasons.ReplicationLagging,
                 $"the standby is more than {MaxLagSeconds} seconds behind its source"
             ),

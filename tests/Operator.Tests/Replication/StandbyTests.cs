@@ -115,7 +115,7 @@ public sealed class StandbyTests
             Enabled = false,
         };
         var site = new Site(Site.Standby()) { Auth = auth };
-        site.World.Spec(Scenario.WithAuth);
+        site.World.Spec(spec => Scenario.BackedUp(Scenario.WithAuth(spec), "backups"));
         Assert.Null(site.Reconcile().Step);
         Assert.Equal(("False", AuthReasons.PrimaryAuthDiffers), site.Condition(ConditionTypes.AuthReady));
         site.Auth = auth with { Enabled = true, AuthenticatedAs = LoginUser.Root };
@@ -127,6 +127,7 @@ public sealed class StandbyTests
         );
         Assert.Null(site.Reconcile().Step);
         Assert.Equal("True", site.Condition(ConditionTypes.AuthReady).Status);
+        Assert.Equal(("Unknown", ReplicationReasons.Standby), site.Condition(ConditionTypes.BackupReady));
         site.State = null;
         Assert.Null(site.Reconcile().Step);
         site.State = Site.Primary(1);

@@ -19,6 +19,7 @@ public sealed class RestoreRunTests
     [InlineData("no cluster", "StoreCluster orders does not exist")]
     [InlineData("not bootstrapped yet", "not bootstrapped")]
     [InlineData("paused", "spec.paused")]
+    [InlineData("standby", "is not the primary")]
     [InlineData("another restore", "waiting for StoreRestore first")]
     [InlineData("no backups", "safetyBackup: None")]
     [InlineData("no backups and no safety backup", "spec.backupRef or spec.from")]
@@ -64,6 +65,10 @@ public sealed class RestoreRunTests
                 {
                     Cluster = new World().TokenAssigned().Spec(one => Scenario.BackedUp(one, "backups")).Cluster(),
                 };
+                break;
+            case "standby":
+                var standby = cluster.Status! with { Replication = new() { Role = StandbyStatus.Standby } };
+                context = context with { Cluster = cluster with { Status = standby } };
                 break;
             case "paused":
                 context = context with { Cluster = cluster with { Spec = cluster.Spec with { Paused = true } } };

@@ -29,6 +29,10 @@ sealed class SimulatedMoves(SimulatedUsers users)
     /// <summary>The problem with which a switchover fails after it has fenced the source, or <c>null</c>.</summary>
     public ProblemReason? SwitchoverFailure { get; set; }
 
+    public ClusterRole Role { get; set; }
+
+    public ulong Epoch { get; set; }
+
     public int Switchovers { get; private set; }
 
     public IReadOnlyList<Link> Links => [.. moves.Values.Select(move => move.Link)];
@@ -69,6 +73,8 @@ sealed class SimulatedMoves(SimulatedUsers users)
         new()
         {
             Header = new(),
+            Role = Role,
+            Epochs = { new Epoch { Number = Epoch } },
             Tenants =
             {
                 moves.Select(move => new LinkStatus

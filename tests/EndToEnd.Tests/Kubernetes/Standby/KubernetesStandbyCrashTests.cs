@@ -15,7 +15,7 @@ public sealed class KubernetesStandbyCrashTests(KubernetesDemo demo, ITestOutput
         Primary = $"primary.{Namespace}.svc";
 
     [Fact(Explicit = true)]
-    public async Task An_API_server_runs_through_a_switchover_and_a_failback_while_the_operator_is_killed_at_every_write()
+    public async Task An_API_server_survives_a_switchover_and_a_failback_with_an_operator_crash_at_every_write()
     {
         demo.RequireKubernetes();
         LocalNodes.Require();
@@ -48,7 +48,7 @@ public sealed class KubernetesStandbyCrashTests(KubernetesDemo demo, ITestOutput
         await pair.UntilSettledAsync(site, "Primary", epoch);
     }
 
-    /// <summary>Changes where new connections go, as a DNS record would. Existing connections are not affected.</summary>
+    /// <summary>Affects only new connections, as a change of a DNS record would.</summary>
     static Task RouteAsync(string site) =>
         Kubectl.ApplyAsync(
             $$"""
