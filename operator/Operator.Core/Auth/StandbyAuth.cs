@@ -1,4 +1,3 @@
-using Operator.Api;
 using Operator.Core.Model;
 using Operator.Core.Replication;
 

@@ -42,7 +42,10 @@ public static class ReplicationView
             !view.AwaitsLink
             && (view.Replication is { } state ? state.Role == StoreRole.Primary : view.Cluster.IsPrimary);
     }
+}
 
+public static class ReplicationRole
+{
     extension(StoreCluster cluster)
     {
         /// <summary>Whether the status shows a primary, or a cluster without replication.</summary>

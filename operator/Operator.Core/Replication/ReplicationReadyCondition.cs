@@ -79,10 +79,11 @@ static class ReplicationReadyCondition
             { Phase: LinkPhase.Copying } => ConditionValue.False(ReplicationReasons.Copying, "copying the source"),
             { Goal: not LinkGoal.Follow } => ConditionValue.False(Reason.SwitchingOver, "a switchover is in progress"),
             // Behind a backup location, the lag also grows while the primary has no writes.
-            { Lag.TotalSeconds: > MaxLagSeconds } when view.Spec.Replication?.Source?.Backup is null => ConditionValue.False(
-                ReplicationReasons.ReplicationLagging,
-                $"the standby is more than {MaxLagSeconds} seconds behind its source"
-            ),
+            { Lag.TotalSeconds: > MaxLagSeconds } when view.Spec.Replication?.Source?.Backup is null =>
+                ConditionValue.False(
+                    ReplicationReasons.ReplicationLagging,
+                    $"the standby is more than {MaxLagSeconds} seconds behind its source"
+                ),
             _ => ConditionValue.True(
                 ReplicationReasons.Following,
                 $"the standby is in sync; to promote it, set spec.replication.promotion.epoch to {epoch + 1}"

@@ -62,7 +62,9 @@ sealed class CrashingOperator : IAsyncDisposable
 
     async Task RunAsync()
     {
-        using var proxy = Process.Start(new ProcessStartInfo("kubectl", ["proxy", $"--port={upstream}"]) { RedirectStandardOutput = true })!;
+        using var proxy = Process.Start(
+            new ProcessStartInfo("kubectl", ["proxy", $"--port={upstream}"]) { RedirectStandardOutput = true }
+        )!;
         using var directory = new CertificateDirectory();
         try
         {
@@ -105,17 +107,18 @@ sealed class CrashingOperator : IAsyncDisposable
         using var server = new TcpClient();
         await server.ConnectAsync(IPAddress.Loopback, upstream, ended);
         string? write = null;
-        await Task.WhenAny(
-            CopyAsync(client, server, async text =>
+        await Task.WhenAny(CopyAsync(client, server, async text =>
             {
                 var request = text.Split('\r')[0].Split(' ', '?');
-                if (request is not [var method, var path, ..] || !path.StartsWith("/api", StringComparison.Ordinal) || IsHousekeeping(path))
+                if (
+                    request is not [var method, var path, ..]
+                    || !path.StartsWith("/api", StringComparison.Ordinal)
+                    || IsHousekeeping(path)
+                )
                     return null;
                 write = method == "GET" ? null : $"{method} {path}";
                 return await ExecutedStepAsync(victim);
-            }),
-            CopyAsync(server, client, _ => Task.FromResult(write))
-        );
+            }), CopyAsync(server, client, _ => Task.FromResult(write)));
 
         // Forwards data until the inspection returns a write at which to kill the process.
         async Task CopyAsync(TcpClient from, TcpClient to, Func<string, Task<string?>> inspect)
@@ -172,7 +175,12 @@ sealed class CrashingOperator : IAsyncDisposable
         return Process.Start(
             new ProcessStartInfo("dotnet", arguments)
             {
-                Environment = { ["KUBECONFIG"] = kubeConfig, ["POD_NAME"] = "local", ["POD_NAMESPACE"] = Namespace },
+                Environment =
+                {
+                    ["KUBECONFIG"] = kubeConfig,
+                    ["POD_NAME"] = "local",
+                    ["POD_NAMESPACE"] = Namespace,
+                },
             }
         )!;
     }

@@ -65,7 +65,13 @@ public sealed class KubernetesStandbyCrashTests(KubernetesDemo demo, ITestOutput
         const string Tls = "tls: {client: {issuer: {provided: {memberSecretRef: {name: members}}}}}";
         await pair.PrepareAsync();
         using var ca = new TestCA("sites");
-        string[] names = [Primary, .. new[] { East, West }.SelectMany(site => new[] { $"{site}.{Namespace}.svc", $"*.{site}-peers.{Namespace}.svc" })];
+        string[] names =
+        [
+            Primary,
+            .. new[] { East, West }.SelectMany(site =>
+                new[] { $"{site}.{Namespace}.svc", $"*.{site}-peers.{Namespace}.svc" }
+            ),
+        ];
         await CreateSecretAsync("members", ca, ca.Sign("members", hosts: names));
         await CreateSecretAsync("client", ca, ca.SignClient("root"));
         await pair.ApplyAsync(East, $"replicas: 1, {Tls},");

@@ -62,17 +62,20 @@ public sealed class KubernetesStandbyTests(KubernetesDemo demo)
             new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }, options).ResponseAsync
         );
 
-    static Task<List<string>> ListKeysAsync(string site) =>
-        CallAsync(site, async (channel, options) =>
+    static Task<List<string>> ListKeysAsync(string site) => CallAsync(site, async (channel, options) =>
         {
             var all = ByteString.CopyFrom(0);
-            var range = new RangeRequest { Key = all, RangeEnd = all, Serializable = true };
+            var range = new RangeRequest
+            {
+                Key = all,
+                RangeEnd = all,
+                Serializable = true,
+            };
             var found = await new KV.KVClient(channel).RangeAsync(range, options);
             return found.Kvs.Select(pair => pair.Key.ToStringUtf8()).ToList();
         });
 
-    static Task<List<string>> ListLostWritesAsync(string site) =>
-        CallAsync(site, async (channel, options) =>
+    static Task<List<string>> ListLostWritesAsync(string site) => CallAsync(site, async (channel, options) =>
         {
             using var call = new ReplicationService.ReplicationServiceClient(channel).LostWrites(new(), options);
             var pages = await call.ResponseStream.ReadAllAsync().ToListAsync();

@@ -14,7 +14,15 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
     {
         await DeleteAsync("--wait=true");
         await Kubectl.RunAsync("create", "namespace", @namespace);
-        await Kubectl.RunAsync("create", "secret", "generic", "root", "-n", @namespace, $"--from-literal=password={Password}");
+        await Kubectl.RunAsync(
+            "create",
+            "secret",
+            "generic",
+            "root",
+            "-n",
+            @namespace,
+            $"--from-literal=password={Password}"
+        );
     }
 
     /// <param name="spec">Additional fields of the spec, each followed by a comma.</param>
@@ -30,11 +38,21 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
 
     /// <summary>Returns the value of spec.replication for a cluster that follows a site.</summary>
     public string Following(string site, string secret) =>
-        $"{{source: {{endpoints: ['https://{site}.{@namespace}.svc:2379'], credentialsSecretRef: {{name: {secret}}}}}}}";
+        $"{{source: {{endpoints: ['https://{site}.{@namespace}.svc:2379'],"
+        + $" credentialsSecretRef: {{name: {secret}}}}}}}";
 
     /// <param name="spec">The fields to merge into the spec, as YAML.</param>
     public Task PatchAsync(string site, string spec) =>
-        Kubectl.RunAsync("patch", "storecluster", site, "-n", @namespace, "--type=merge", "-p", $"---\nspec: {{{spec}}}");
+        Kubectl.RunAsync(
+            "patch",
+            "storecluster",
+            site,
+            "-n",
+            @namespace,
+            "--type=merge",
+            "-p",
+            $"---\nspec: {{{spec}}}"
+        );
 
     /// <summary>Waits until a site has the role in the epoch, and the operator has nothing left to do.</summary>
     public Task<JsonElement> UntilSettledAsync(string site, string role, int epoch) =>
@@ -57,5 +75,6 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await DeleteAsync("--wait=false");
 
-    Task<string> DeleteAsync(string wait) => Kubectl.RunAsync("delete", "namespace", @namespace, "--ignore-not-found", wait);
+    Task<string> DeleteAsync(string wait) =>
+        Kubectl.RunAsync("delete", "namespace", @namespace, "--ignore-not-found", wait);
 }
