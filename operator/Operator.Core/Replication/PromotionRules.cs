@@ -78,7 +78,7 @@ static class PromotionRules
             ? new Decision.Decline(
                 ReplicationReasons.SwitchoverFailed,
                 $"the switchover was canceled: {link!.SwitchoverFailure?.Message ?? "a user canceled it"}. To try"
-                    + " again, remove spec.replication.promotion, wait for the Ready condition, and add it again"
+                    + " again, remove spec.replication.promotion, wait until this message is gone, and add it"
             )
             : new PromoteStandby(allowsFailover);
     }

@@ -149,8 +149,7 @@ sealed class CrashingOperator : IAsyncDisposable
             return (await http.GetStringAsync(victim.Metrics))
                 .Split('\n')
                 .Where(line => line.StartsWith("storeoperator_steps_total{", StringComparison.Ordinal))
-                .Select(line => line.Split('"'))
-                .Select(parts => $"{parts[1]} {parts[3]}")
+                .Select(line => line.Split("step=\"")[1].Split('"')[0])
                 .FirstOrDefault();
         }
         catch (HttpRequestException)

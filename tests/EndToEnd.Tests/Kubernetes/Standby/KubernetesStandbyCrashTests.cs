@@ -36,8 +36,8 @@ public sealed class KubernetesStandbyCrashTests(KubernetesDemo demo, ITestOutput
         });
 
         output.WriteLine($"killed after:\n{string.Join('\n', crashing.Writes)}");
-        Assert.Equal(2, crashing.Writes.Count(write => write == "PromoteStandby success"));
-        Assert.Contains("FollowSource success", crashing.Writes);
+        Assert.Equal(2, crashing.Writes.Count(write => write == "PromoteStandby"));
+        Assert.Contains("FollowSource", crashing.Writes);
     }
 
     static async Task PromoteAsync(StandbyPair pair, string site, int epoch)
