@@ -29,10 +29,30 @@ sealed class HostedApiServer : IAsyncDisposable
         string endpoint,
         string secret,
         params string[] flags
+    ) =>
+        await StartAtAsync(
+            await ServiceAddress.ResolveAsync(new Uri(endpoint).Host),
+            @namespace,
+            endpoint,
+            secret,
+            flags
+        );
+
+    /// <inheritdoc cref="StartAsync"/>
+    /// <param name="ip">
+    /// The address of the endpoint. The test cluster's DNS server does not support ExternalName Services.
+    /// </param>
+    public static async Task<HostedApiServer> StartAtAsync(
+        string ip,
+        string @namespace,
+        string endpoint,
+        string secret,
+        params string[] flags
     )
     {
         var token = RandomNumberGenerator.GetHexString(32);
-        await Kubectl.ApplyAsync(Manifests(@namespace, secret, token, [$"--etcd-servers={endpoint}", .. flags]));
+        var alias = $"{{ip: {ip}, hostnames: [{new Uri(endpoint).Host}] }}";
+        await Kubectl.ApplyAsync(Manifests(@namespace, secret, token, alias, [$"--etcd-servers={endpoint}", .. flags]));
         var pod = $"pod/{Name}";
         var ready = await Kubectl.TryAsync("wait", "-n", @namespace, pod, "--for=condition=Ready", "--timeout=110s");
         if (ready.ExitCode != 0)
@@ -110,7 +130,7 @@ sealed class HostedApiServer : IAsyncDisposable
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Cancellation));
     }
 
-    static string Manifests(string @namespace, string secret, string token, string[] flags)
+    static string Manifests(string @namespace, string secret, string token, string hostAlias, string[] flags)
     {
         using var signingKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var executable = Shell.Run("sh", "-c", $"readlink -e \"$(command -v {Name})\"").Succeeded().Output.Trim();
@@ -142,6 +162,7 @@ sealed class HostedApiServer : IAsyncDisposable
               restartPolicy: Never
               terminationGracePeriodSeconds: 0
               automountServiceAccountToken: false
+              hostAliases: [{{hostAlias}}]
               containers:
                 - name: {{Name}}
                   image: localhost/store:dev

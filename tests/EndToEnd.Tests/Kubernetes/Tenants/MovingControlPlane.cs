@@ -27,7 +27,8 @@ sealed class MovingControlPlane(string plane, ITestOutputHelper output)
             status.GetProperty("endpoints")[0].GetString()!,
             await ReadSecretAsync(plane, Tenant)
         );
-        await using (var server = await HostedApiServer.StartAsync(plane, endpoint, Tenant))
+        await using (var dns = await ExternalNameForwarder.StartAsync(new Uri(endpoint).Host))
+        await using (var server = await HostedApiServer.StartAtAsync(dns.Address, plane, endpoint, Tenant))
             await new ControlPlaneLoad(output).RunAsync(server, () => move(() => ApplyTenantAsync(Target)));
         Assert.Equal(secret, await ReadSecretAsync(plane, Tenant));
         await DeleteNamespacesAsync("--wait=false");
