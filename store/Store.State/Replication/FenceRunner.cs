@@ -69,6 +69,16 @@ sealed class FenceRunner(
         release(tenant.Id);
     }
 
+    /// <summary>
+    /// Rejects all further requests of the link that moved a tenant away. Otherwise, a delayed duplicate of its fence
+    /// could stop the tenant after it has returned, when no target is left to lift the fence.
+    /// </summary>
+    public void ForgetMove(Tenant moved)
+    {
+        if (table.View.Record.Canceled.FirstOrDefault(each => IsFencedFor(moved, each)) is { } attempt)
+            Cancel(new(attempt) { Number = ulong.MaxValue });
+    }
+
     StoreError Supersede(FenceRequest request)
     {
         if (Lineage.Compare(Epochs, request.SupersededBy) != Kinship.Newer)

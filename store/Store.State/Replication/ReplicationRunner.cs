@@ -108,6 +108,8 @@ sealed partial class ReplicationRunner
         if (error != StoreError.None)
             return error;
         var isMirror = tenant is null || tenant.State == TenantState.Moved;
+        if (tenant is { State: TenantState.Moved })
+            fences.ForgetMove(tenant);
         tenant = operations.Fence(
             auth.View.Tenants.Find(create.Tenant)!,
             new() { State = TenantState.Receiving },
@@ -142,6 +144,7 @@ sealed partial class ReplicationRunner
             return tenant is null ? StoreError.TenantNotFound : table.View.WriteError;
         if (tenant is { State: TenantState.Moved } && request.Promote is { Force: true })
         {
+            fences.ForgetMove(tenant);
             fences.UnfenceTenant(tenant);
             return StoreError.None;
         }
