@@ -111,6 +111,11 @@ sealed partial class ReplicationRunner
         SetEpochs(source.Epochs);
         RemoveTenantLinks();
         var following = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Following, false));
+        // The source was promoted by force instead of waiting for this cluster, which must not take over after all.
+        if (link.Link is { Intent: LinkIntent.SwitchOver, IsFencing: true })
+            following = following.With(changed =>
+                (changed.Intent, changed.SwitchoverFailure) = (LinkIntent.CancelSwitchover, Overtaken())
+            );
         var progress = new LinkProgress(link.Progress)
         {
             Revision = store.Revision,
@@ -125,6 +130,12 @@ sealed partial class ReplicationRunner
         table.Save(following with { Progress = progress });
         return StoreError.None;
     }
+
+    static Problem Overtaken() =>
+        LinkPlanner.ProblemOf(
+            ProblemReason.SourceNotReady,
+            "another promotion completed during the switchover; promote this cluster again if it should be the primary"
+        );
 
     /// <summary>A standby's tenants follow its source. Their moves must be started again at the new primary.</summary>
     void RemoveTenantLinks()
