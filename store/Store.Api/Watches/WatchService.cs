@@ -34,7 +34,7 @@ public sealed class WatchService(
             {
                 MaxMatchBytes = options.Memory.Responses,
             },
-            () => stream.IsAuthorized
+            () => stream.IsAuthorized && !stream.IsOutdated()
         )
         {
             Limiter = flow.Requests.For(http),

@@ -46,6 +46,12 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     public bool IsAuthorized => Authorization?.IsValid != false;
 
+    /// <summary>
+    /// Returns whether the cluster has stopped serving the history that the stream was opened on. Ending a stream is
+    /// asynchronous, so a watch checks this after it has read events and before it sends them.
+    /// </summary>
+    public Func<bool> IsOutdated { get; set; } = static () => false;
+
     public CancellationToken Ended { get; }
 
     /// <summary>
@@ -60,7 +66,9 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
             foreach (var ending in terminationConditions)
                 if (ending.Token.IsCancellationRequested)
                     return ending.Reason;
-            return IsAuthorized ? null : StoreError.AuthorizationRevoked;
+            return IsOutdated() ? StoreError.ClusterFenced
+                : IsAuthorized ? null
+                : StoreError.AuthorizationRevoked;
         }
     }
 

@@ -51,6 +51,8 @@ sealed class RoleStage : RpcStage
     {
         if (call.Stream is null || !ServesKeys(call))
             return default;
+        var opened = node.View.Replication;
+        call.Stream.IsOutdated = () => node.View.Replication is var now && now != opened && now.EndsStreamsOf(opened);
         call.Stream.EndWhen(StoreError.ClusterFenced, Volatile.Read(ref historyEnded).Token);
         return call.Method.IsDuplex ? OnRequestAsync(call) : default;
     }
