@@ -57,6 +57,7 @@ test-all: test
 
 # tests/README.md documents these variables and the values that `make test-all` uses.
 soak: export SIMULATION_SEEDS ?= 10000
+soak: export PAIR_SEEDS ?= 1000
 soak: export STORE_RAFT_SEEDS ?= 4000
 soak: export WATCH_SEEDS ?= 3000
 soak: export BACKUP_SEEDS ?= 100

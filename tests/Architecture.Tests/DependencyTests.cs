@@ -30,7 +30,7 @@ public sealed class DependencyTests
         ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],
         ["Operator.Cli"] = ["Operator.Core", "Store.Tls"],
-        ["Store.Simulation"] = ["Store.State", "Store.Raft"],
+        ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication"],
         ["Store.Fuzz"] = ["Store"],
     };
 

@@ -115,6 +115,6 @@ public sealed class SeedTests
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
     }
 
-    static int GetEnvironmentInt(string name, int defaultValue) =>
+    internal static int GetEnvironmentInt(string name, int defaultValue) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), out var number) ? number : defaultValue;
 }

@@ -24,6 +24,9 @@ sealed class Faults(World world)
 
     bool IsEnabled => !stopped && !world.Nemesis.IsExclusive && !world.Scenarios.IsActive;
 
+    /// <summary>Replication makes progress only while both clusters and the link work at the same time.</summary>
+    int IntervalFactor => world.Pair is null ? 1 : 3;
+
     public void Start()
     {
         if (IsEnabled)
@@ -34,7 +37,8 @@ sealed class Faults(World world)
 
     void ScheduleNextFault() =>
         world.Schedule.After(
-            isHighFaultRate ? world.Random.Next(10_000, 300_000) : world.Random.Next(100_000, 2_500_000),
+            IntervalFactor
+                * (isHighFaultRate ? world.Random.Next(10_000, 300_000) : world.Random.Next(100_000, 2_500_000)),
             () =>
             {
                 if (stopped)
@@ -127,12 +131,14 @@ sealed class Faults(World world)
     public void BetweenSlices()
     {
         if (IsEnabled && world.Random.Next(40) == 0)
-            world.Schedule.After(0, () =>
-            {
-                if (!stopped)
-                    InjectFault();
-            });
+            InjectAfter(0);
     }
+
+    public void InjectAfter(long microseconds) => world.Schedule.After(microseconds, () =>
+        {
+            if (!stopped)
+                InjectFault();
+        });
 
     /// <summary>Injects a fault between two rounds of a snapshot transfer with a probability of 1 in 4.</summary>
     public void BetweenRounds(SimTransfer transfer)

@@ -19,6 +19,17 @@ sealed record Operation(ulong Id, long StartedAt, Command? Command, RangeRequest
     /// <summary>The applied index of the state that the read observed.</summary>
     public LogIndex ReadAt { get; set; }
 
+    /// <summary>The cluster that the request was sent to.</summary>
+    public required CommittedLog Log { get; init; }
+
+    public required string User { get; init; }
+
+    /// <summary>The position at which the request took effect, if it did.</summary>
+    public LogPosition? Position =>
+        Read is not null ? Log.PositionOf(ReadAt)
+        : Log.IndexOf(Id) is { } index ? Log.PositionOf(index)
+        : null;
+
     public Action? Finished { get; set; }
 }
 
@@ -40,13 +51,14 @@ sealed class History
 
     public ulong NewRequestId() => ++lastId;
 
-    public Operation Begin(long step, Command command)
+    public Operation Begin(long step, CommittedLog log, Command command)
     {
         command.RequestId = NewRequestId();
-        return Open(new(command.RequestId, step, command, null));
+        return Open(new(command.RequestId, step, command, null) { Log = log, User = command.Username });
     }
 
-    public Operation Begin(long step, RangeRequest range) => Open(new(NewRequestId(), step, null, range));
+    public Operation Begin(long step, CommittedLog log, string user, RangeRequest range) =>
+        Open(new(NewRequestId(), step, null, range) { Log = log, User = user });
 
     Operation Open(Operation operation)
     {
@@ -63,8 +75,12 @@ sealed class History
         if (!open.Remove(reply.RequestId, out var operation))
             return;
         operation.Reply = reply;
-        // An error without a result leaves the outcome of the request unknown.
-        if (reply.Result is not null)
+        // An error without a result leaves the outcome of the request unknown. The model does not see the requests
+        // that a cluster rejects because of its role.
+        if (
+            reply.Result?.Error
+            is not (null or StoreError.NotPrimary or StoreError.StandbyCopying or StoreError.ClusterFenced)
+        )
             operation.CompletedAt = step;
         operation.Finished?.Invoke();
     }
@@ -75,11 +91,17 @@ sealed class History
         && open.GetValueOrDefault(read.ReadId)?.Range is { } range
         && member.Replica.State.View.IsLocked(range);
 
-    public void ReadReady(long step, SimMember member, ReadReply read)
+    /// <summary>Returns whether a member's cluster serves a user's keys, as <c>NodeCalls.CheckServes</c> does.</summary>
+    public static bool Serves(SimMember member, string user) =>
+        member.Replica.State.View is { Replication.WriteError: StoreError.None } view
+        && (user != MoveAdministrator.Name || view.Auth.TenantOf(user) is { IsFenced: false });
+
+    /// <param name="isRoleChecked">See <see cref="Bug.CheckRoleBeforeReadIndex"/>.</param>
+    public void ReadReady(long step, SimMember member, ReadReply read, bool isRoleChecked)
     {
         if (!open.Remove(read.ReadId, out var operation))
             return;
-        if (read.Error == StoreError.None)
+        if (read.Error == StoreError.None && (isRoleChecked || Serves(member, operation.User)))
             Read(step, member, operation);
         operation.Finished?.Invoke();
     }
@@ -103,23 +125,34 @@ sealed class History
         }
     }
 
-    public void Check(CommittedLog log)
+    public void Check()
     {
         foreach (var operation in operations)
         {
             if (operation.Command is not null)
-                CheckWrite(operation, log);
+                CheckWrite(operation);
             else if (operation.Read is not null)
-                CheckRead(operation, log.Model);
+                CheckRead(operation, operation.Position!.Value.Model);
         }
-        CheckOrder(log);
+        // A failover loses writes by design, so each of the two histories is only linearizable by itself.
+        var effective = operations.FindAll(operation => operation.Position is not null);
+        foreach (var history in effective.GroupBy(operation => operation.Position!.Value.Model))
+            CheckOrder(history);
+        CheckOrder(effective.Where(WasServedToMover));
     }
 
-    static void CheckWrite(Operation operation, CommittedLog log)
+    static bool WasServedToMover(Operation operation) =>
+        operation.User == MoveAdministrator.Name
+        && (
+            operation.Read is not null || operation.Position!.Value.Model.Result(operation.Id)?.Error == StoreError.None
+        );
+
+    static void CheckWrite(Operation operation)
     {
-        if (operation.CompletedAt is null)
+        // A standby trims its own history, which the model does not describe.
+        if (operation is { CompletedAt: null } or { Command.Trim: not null, Position: null })
             return;
-        var expected = log.Model.Result(operation.Id)
+        var expected = operation.Position?.Model.Result(operation.Id)
             ?? throw new SimulationFailureException(
                 $"request {operation.Id} was acknowledged but is not in the log: {operation.Command}"
             );
@@ -160,27 +193,27 @@ sealed class History
     /// <summary>
     /// Checks real-time order: a request must take effect after every request that completed before it started.
     /// </summary>
-    void CheckOrder(CommittedLog log)
+    static void CheckOrder(IEnumerable<Operation> effective)
     {
         var times = new List<(long Step, bool Ends, Operation Operation)>();
-        foreach (var operation in operations)
+        foreach (var operation in effective)
         {
             times.Add((operation.StartedAt, false, operation));
             if (operation.CompletedAt is { } responded)
                 times.Add((responded, true, operation));
         }
         times.Sort((a, b) => a.Step != b.Step ? a.Step.CompareTo(b.Step) : a.Ends.CompareTo(b.Ends));
-        var newest = LogIndex.Zero;
+        var newest = 0L;
         foreach (var (_, ends, operation) in times)
         {
-            var position = operation.Command is null ? operation.ReadAt : log.IndexOf(operation.Id) ?? LogIndex.Zero;
+            var position = operation.Position!.Value.Order;
             if (ends)
-                newest = LogIndex.Max(newest, position);
-            else if (position != LogIndex.Zero && (operation.Command is null ? position < newest : position <= newest))
+                newest = Math.Max(newest, position);
+            else if (operation.Command is null ? position < newest : position <= newest)
             {
                 throw new SimulationFailureException(
-                    $"request {operation.Id} {(object?)operation.Command ?? operation.Range} took effect at index"
-                        + $" {position}, but a request at index {newest} completed before it started"
+                    $"request {operation.Id} {(object?)operation.Command ?? operation.Range} took effect at position"
+                        + $" {position}, but a request at position {newest} completed before it started"
                 );
             }
         }

@@ -14,8 +14,8 @@ namespace Store.Simulation;
 /// </summary>
 sealed class Nemesis(World world)
 {
-    readonly bool targetsLeaders = world.Options.Seed % 5 == 1 && world.Options.Faults.HasFlag(Fault.Partition);
-    readonly bool targetsVoters = world.Options.Seed % 5 == 2 && world.Options.Faults.HasFlag(Fault.Crash);
+    readonly bool targetsLeaders = world.Options.Seed % 5 == 1 && IsPossible(world, Fault.Partition);
+    readonly bool targetsVoters = world.Options.Seed % 5 == 2 && IsPossible(world, Fault.Crash);
     bool stopped;
 
     /// <summary>Whether this run has no other faults.</summary>
@@ -55,6 +55,9 @@ sealed class Nemesis(World world)
         if (targetsVoters && !stopped && message is Message.VoteReply { Granted: true } && world.Random.Next(2) == 0)
             Restart(message.From, world.Random.Next(2_000));
     }
+
+    /// <summary>These strategies leave too little progress for a run with two clusters.</summary>
+    static bool IsPossible(World world, Fault fault) => world.Pair is null && world.Options.Faults.HasFlag(fault);
 
     void Restart(NodeId id, long after) => world.Schedule.After(after, () =>
         {

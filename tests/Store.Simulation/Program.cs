@@ -7,6 +7,7 @@ using Store.Simulation;
 //   --members N    The initial number of members (default 3).
 //   --tenants      Runs with tenants.
 //   --slices       Runs with commands that are applied in slices.
+//   --pair P       Runs two clusters, with the scenario Switchover, Failover or Move.
 //   --bug B        A bug to inject, to verify that the checks detect it.
 //   --faults F     The faults to inject, such as Network, Partition, Crash, Pause, Clock, SlowDisk or Membership.
 var seed = GetIntOption("--seed", 1);
@@ -14,6 +15,7 @@ var count = GetIntOption("--count", 1);
 var members = GetIntOption("--members", 3);
 var faults = GetOption("--faults") is { } wanted ? Enum.Parse<Fault>(wanted) : Fault.All;
 var bug = GetOption("--bug") is { } name ? Enum.Parse<Bug>(name) : Bug.None;
+var pair = GetOption("--pair") is { } scenario ? Enum.Parse<PairScenario>(scenario) : PairScenario.None;
 
 var watch = Stopwatch.StartNew();
 var failures = 0;
@@ -28,6 +30,7 @@ Parallel.For(seed, seed + count, current =>
                 Members = members,
                 Tenants = args.Contains("--tenants"),
                 Slices = args.Contains("--slices"),
+                Pair = pair,
                 Faults = faults,
                 Bug = bug,
             }

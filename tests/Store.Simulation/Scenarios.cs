@@ -18,8 +18,8 @@ sealed class Scenarios(World world)
     /// </summary>
     const long MaxCatchUpMicroseconds = 3_800_000;
 
-    readonly bool transfersLeader = world.Options.Seed % 20 == 3 && world.Options.Faults.HasFlag(Fault.Transfer);
-    readonly bool stopsSender = world.Options.Seed % 20 == 4 && world.Options.Faults.HasFlag(Fault.Transfer);
+    readonly bool transfersLeader = world.Options.Seed % 20 == 3 && IsPossible(world);
+    readonly bool stopsSender = world.Options.Seed % 20 == 4 && IsPossible(world);
     bool abortsTransfer;
     SimTransfer? stalled;
 
@@ -79,6 +79,8 @@ sealed class Scenarios(World world)
                 );
         });
     }
+
+    static bool IsPossible(World world) => world.Pair is null && world.Options.Faults.HasFlag(Fault.Transfer);
 
     void TransferLeader()
     {

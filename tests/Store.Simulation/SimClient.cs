@@ -25,6 +25,9 @@ sealed class SimClient(World world, int number)
     /// <summary>Generates the client's writes, if they are not the ordinary ones.</summary>
     public Func<Command>? Commands { get; init; }
 
+    /// <summary>A follower must be able to keep up, or it would do nothing but copy.</summary>
+    int CompactionDistance => world.Pair is null ? 30 : 100;
+
     public void Start() => world.Schedule.After(world.Random.Next(500_000), SendRequest);
 
     public void Stop() => stopped = true;
@@ -50,14 +53,20 @@ sealed class SimClient(World world, int number)
     Operation Read(SimMember member)
     {
         var end = world.Options.Slices && world.Random.Next(2) == 0 ? Key("z") : ByteString.Empty;
-        var operation = world.History.Begin(world.Schedule.Step, new RangeRequest { Key = Key(), RangeEnd = end });
+        var operation = world.History.Begin(
+            world.Schedule.Step,
+            world.Committed,
+            User,
+            new RangeRequest { Key = Key(), RangeEnd = end }
+        );
         if (world.Options.Bug == Bug.ReadWithoutQuorum && member.Replica.IsLeader)
         {
             world.History.Read(world.Schedule.Step, member, operation);
             return operation;
         }
         Wait(operation);
-        member.Process(() => member.Replica.Read(operation.Id));
+        if (world.Options.Bug != Bug.CheckRoleBeforeReadIndex || History.Serves(member, User))
+            member.Process(() => member.Replica.Read(operation.Id));
         return operation;
     }
 
@@ -65,7 +74,7 @@ sealed class SimClient(World world, int number)
     {
         var command = Commands?.Invoke() ?? NextCommand();
         command.Username = User;
-        var operation = world.History.Begin(world.Schedule.Step, command);
+        var operation = world.History.Begin(world.Schedule.Step, world.Committed, command);
         Wait(operation);
         member.Propose(operation.Command!);
         return operation;
@@ -87,7 +96,7 @@ sealed class SimClient(World world, int number)
         operation.Finished = Finish;
         // Clients time out sooner in runs that need many commands: tenants must pass through all their stages, and
         // other commands must arrive between slices.
-        var divisor = world.Options.Tenants || world.Options.Slices ? 8 : 1;
+        var divisor = world.Options.Tenants || world.Options.Slices || world.Pair is not null ? 8 : 1;
         world.Schedule.After(world.Random.Next(1_000_000, 8_000_000) / divisor, Finish);
     }
 
@@ -163,7 +172,10 @@ sealed class SimClient(World world, int number)
             {
                 Compaction = new()
                 {
-                    Revision = Math.Max(1, world.Committed.Model.Revision.Value - world.Random.Next(-3, 30)),
+                    Revision = Math.Max(
+                        1,
+                        world.Committed.Model.Revision.Value - world.Random.Next(-3, CompactionDistance)
+                    ),
                 },
             },
             17 or 18 => new()

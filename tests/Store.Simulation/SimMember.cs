@@ -14,6 +14,10 @@ sealed class SimMember(World world, NodeId id)
     readonly SortedDictionary<LogIndex, Entry> issued = [];
     readonly List<Action> whilePaused = [];
     readonly Dictionary<LogIndex, MemoryEngine> received = [];
+
+    /// <summary>The callbacks of the proposals and reads that are not part of the clients' history.</summary>
+    readonly Dictionary<ulong, Action<StoreError>> callbacks = [];
+    ReplicationView replication = ReplicationView.Empty;
     int flushes;
 
     /// <summary>
@@ -42,6 +46,12 @@ sealed class SimMember(World world, NodeId id)
     /// </summary>
     public SimTransfer? Incoming { get; set; }
 
+    /// <summary>Changes whenever the server would end its clients' streams.</summary>
+    public int StreamGeneration { get; private set; }
+
+    /// <summary>The model that describes this member's keys.</summary>
+    public ModelStore Model => world.Committed.PositionOf(Replica.State.Applied).Model;
+
     public bool IsUp => replica is not null;
 
     public bool IsPaused => paused;
@@ -62,7 +72,7 @@ sealed class SimMember(World world, NodeId id)
         foreach (var entry in start.Entries)
             issued[entry.Index] = entry;
         checkedApplied = start.Applied;
-        Hub = new(state.View.Revision);
+        (Hub, replication) = (new(state.View.Revision), state.View.Replication);
         replica = new(
             MemoryCheck.Limit(world.ReplicaOptions(id), world.Options),
             start,
@@ -72,6 +82,7 @@ sealed class SimMember(World world, NodeId id)
         RunAfter(world.Random.Next(TickMicroseconds), Tick);
         RunAfter(world.Random.Next(1_000_000), Flush);
         world.TenantCheck.Check(this);
+        world.Pair?.OnStarted(world, this);
         Pump();
     }
 
@@ -82,6 +93,7 @@ sealed class SimMember(World world, NodeId id)
         (replica, Hub, paused, installing) = (null, null, false, false);
         incarnation++;
         whilePaused.Clear();
+        callbacks.Clear();
         Incoming = null;
         received.Clear();
         snapshotReceivers.Clear();
@@ -269,17 +281,28 @@ sealed class SimMember(World world, NodeId id)
         if (effects.Published is { } view)
             Publish(view);
         foreach (var reply in effects.Replies)
-            world.OnResponse(this, reply);
+            if (!TryComplete(reply.RequestId, reply.Error))
+                world.OnResponse(this, reply);
         foreach (var read in effects.Reads)
-            world.ReadReady(this, read);
+            if (!TryComplete(read.ReadId, read.Error))
+                world.ReadReady(this, read);
         if (!effects.Removed)
             return;
         IsRemoved = true;
         Crash();
     }
 
+    bool TryComplete(ulong request, StoreError error)
+    {
+        var isAwaited = callbacks.Remove(request, out var callback);
+        callback?.Invoke(error);
+        return isAwaited;
+    }
+
     void Publish(StateView view)
     {
+        StreamGeneration += view.Replication.EndsStreamsOf(replication) ? 1 : 0;
+        replication = view.Replication;
         if (world.Options.Bug == Bug.WatchSkips && view.Revision > Hub!.Published.Next)
             Hub.Publish(view.Revision, new LastRevisionOnly(view));
         else
@@ -404,11 +427,25 @@ sealed class SimMember(World world, NodeId id)
             checkedApplied = checkedApplied.Next;
             world.Committed.RecordApplied(id, issued[checkedApplied]);
         }
+        world.Committed.Pair?.CheckHash(world.Committed, this);
     }
 
     public ClusterView Cluster => Replica.State.View.Cluster;
 
     public RangeResult Range(RangeRequest request) => Replica.State.View.Range(request);
+
+    /// <summary>Obtains a read index. The callback runs in the same loop iteration in which it is applied.</summary>
+    public void ReadIndex(Action<StoreError> done) => Process(() => Replica.Read(Await(done)));
+
+    public void Propose(ReplicationCommand command, Action<StoreError> done) =>
+        Propose(new() { RequestId = Await(done), Replication = command });
+
+    ulong Await(Action<StoreError> done)
+    {
+        var request = world.History.NewRequestId();
+        callbacks.Add(request, done);
+        return request;
+    }
 
     public void Propose(Command command) =>
         Process(() =>

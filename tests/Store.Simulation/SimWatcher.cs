@@ -21,6 +21,14 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
     readonly WatchFilter filter = number % 4 == 3 ? WatchFilter.NoDelete : WatchFilter.None;
     readonly List<(WatchEvent Event, long Header)> seen = [];
     readonly List<(long From, long To)> gaps = [];
+
+    /// <summary>The history that the received events belong to. Only a failover starts another one.</summary>
+    ModelStore model = world.Committed.Model;
+
+    /// <summary>The events that were received from earlier histories since the watch was last canceled.</summary>
+    readonly List<WatchEvent> unlisted = [];
+    long listedAt;
+    bool mustList;
     long next = 1;
     long header;
     Connection? connection;
@@ -39,7 +47,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
         connection?.Close();
         connection = null;
         header = 0;
-        var up = world.UpMembers.Where(member => !member.IsPaused).ToList();
+        var up = world.WatchableMembers.ToList();
         if (up.Count == 0)
         {
             world.Schedule.After(100_000, Connect);
@@ -47,6 +55,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
         }
         var opened = new Connection(this, up[world.Random.Next(up.Count)]);
         connection = opened;
+        Enter(opened.Model);
         opened.Open(
             new(range, next, 0)
             {
@@ -63,21 +72,40 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
         });
     }
 
+    /// <summary>
+    /// Continues in the history of another member. If that history lacks events that were received, the watch must be
+    /// canceled before it gets any other event.
+    /// </summary>
+    void Enter(ModelStore entered)
+    {
+        if (entered == model)
+            return;
+        Check();
+        unlisted.AddRange(seen.Where(each => each.Event.Stored.Id.Main.Value >= listedAt).Select(each => each.Event));
+        seen.Clear();
+        gaps.Add((0, next));
+        model = entered;
+        mustList = unlisted.Exists(received => !entered.Events.Any(change => Matches(received, change)));
+    }
+
     sealed class Connection
     {
         readonly SimWatcher watcher;
         readonly SimMember member;
         readonly WatchHub hub;
         readonly WatchStream stream;
+        readonly int generation;
         bool isScheduled;
 
         public Connection(SimWatcher watcher, SimMember member)
         {
-            (this.watcher, this.member, hub) = (watcher, member, member.Hub!);
+            (this.watcher, this.member, hub, generation) = (watcher, member, member.Hub!, member.StreamGeneration);
             stream = new(hub, new() { MaxBatchBytes = 200, MaxBatchRevisions = 5 }, Wake);
         }
 
         World World => watcher.world;
+
+        public ModelStore Model => member.Model;
 
         public void Open(WatchSpec spec)
         {
@@ -106,12 +134,13 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
 
         void Poll()
         {
-            if (member.Hub != hub)
+            if (member.Hub != hub || member.StreamGeneration != generation)
             {
                 watcher.Connect();
                 return;
             }
-            if (World.Random.Next(4) == 0)
+            // An idle cluster wakes a watcher rarely, and a pair must wait for twice as many of them to converge.
+            if (World.Random.Next(4) == 0 || World is { Pair: not null, IsFaultyPeriod: false })
                 stream.RequestProgress();
             if (World.Random.Next(4) == 0)
                 stream.TickProgress();
@@ -157,6 +186,10 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
         header = response.Revision.Value;
         switch (response.Kind)
         {
+            case WatchReplyKind.Events when mustList:
+                throw new SimulationFailureException(
+                    $"watcher {number} continued after a failover had lost its events"
+                );
             case WatchReplyKind.Events:
                 foreach (var change in response.Events!)
                     seen.Add((change, header));
@@ -166,20 +199,29 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
                 next = Math.Max(next, header + 1);
                 break;
             case WatchReplyKind.Compacted:
-                if (
-                    keys is { } span
-                    && response.CompactRevision.Value > world.Committed.Model.Tenants.PointOf(span.From)
-                )
+                if (response.CompactRevision.Value > HighestPoint)
                     throw new SimulationFailureException(
-                        $"watcher {number} was canceled by another tenant's compaction"
+                        $"watcher {number} was canceled at revision {response.CompactRevision}, although its keys are"
+                            + $" compacted only up to revision {HighestPoint}"
                     );
+                unlisted.Clear();
+                (listedAt, mustList) = (response.CompactRevision.Value, false);
                 gaps.Add((next, response.CompactRevision.Value));
                 next = response.CompactRevision.Value;
                 break;
         }
     }
 
-    public void Check(ModelStore model)
+    /// <summary>
+    /// The highest compaction point that may cancel this watch. A standby's copy raises the points of all tenants to
+    /// the highest one.
+    /// </summary>
+    long HighestPoint =>
+        world.HasPeer && world.Options.Tenants ? long.MaxValue
+        : keys is { } span ? model.Tenants.PointOf(span.From)
+        : model.Tenants.Regions.Max(region => region.Point);
+
+    public void Check()
     {
         var expected = model
             .Events.Where(change =>
@@ -228,7 +270,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
             || !KeyValue.Parser.ParseFrom(change.Stored.KeyValue.Span).Equals(modelEvent.KeyValue)
         )
             return false;
-        if (change.Stored.IsCreate != (!modelEvent.IsDelete && modelEvent.Previous is null))
+        if (change.Stored.IsCreate != (modelEvent.KeyValue.CreateRevision == modelEvent.Revision))
             return false;
         // The previous value is omitted if it has been compacted.
         return change.Previous is not { } previous

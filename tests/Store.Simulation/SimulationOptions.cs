@@ -17,7 +17,7 @@ public sealed record SimulationOptions
     /// <summary>Whether authentication is enabled and tenants are created, used, fenced and deleted.</summary>
     public bool Tenants
     {
-        get => field || Bug is Bug.ForgetTrimmedSpans or Bug.WatchIgnoresTenantCompaction;
+        get => field || Pair == PairScenario.Move || Bug is Bug.ForgetTrimmedSpans or Bug.WatchIgnoresTenantCompaction;
         init;
     }
 
@@ -30,11 +30,18 @@ public sealed record SimulationOptions
         init;
     }
 
+    /// <summary>What a second cluster is used for, if there is one. See <see cref="ClusterPair"/>.</summary>
+    public PairScenario Pair
+    {
+        get => field == PairScenario.None && Bug >= Bug.SkipFence ? PairScenario.Switchover : field;
+        init;
+    }
+
     /// <summary>
     /// The virtual time during which faults are injected. Afterward, all faults are healed and the cluster must
     /// converge.
     /// </summary>
-    public int FaultyMilliseconds { get; init; } = 20_000;
+    public int FaultyMilliseconds => Pair == PairScenario.None ? 20_000 : 40_000;
 
     public Fault Faults { get; init; } = Fault.All;
 
@@ -46,8 +53,23 @@ public sealed record SimulationOptions
         $"dotnet run --project tests/Store.Simulation -c Release -- --seed {Seed} --members {Members}"
         + (Tenants ? " --tenants" : "")
         + (Slices ? " --slices" : "")
+        + (Pair == PairScenario.None ? "" : $" --pair {Pair}")
         + (Bug == Bug.None ? "" : $" --bug {Bug}")
         + (Faults == Fault.All ? "" : $" --faults {Faults}");
+}
+
+public enum PairScenario
+{
+    None,
+
+    /// <summary>A primary and its standby switch over repeatedly, and some switchovers are canceled.</summary>
+    Switchover,
+
+    /// <summary>The standby is also promoted by force, and the former primary rejoins. There are no tenants.</summary>
+    Failover,
+
+    /// <summary>A tenant moves back and forth between two independent clusters, and some moves are canceled.</summary>
+    Move,
 }
 
 [Flags]
@@ -222,4 +244,16 @@ public enum Bug
 
     /// <summary>Watchers do not wait for an incomplete revision, so they miss the events of its later slices.</summary>
     WatchIgnoresSlices,
+
+    /// <summary>A source acknowledges a fence without applying it. This and all later bugs need two clusters.</summary>
+    SkipFence,
+
+    /// <summary>A linearizable read checks the cluster's role before the read index instead of after it.</summary>
+    CheckRoleBeforeReadIndex,
+
+    /// <summary>A source applies a delayed request to lift a fence as if it belonged to the latest attempt.</summary>
+    UnfenceAnyAttempt,
+
+    /// <summary>A source never sends its complete list of leases.</summary>
+    OmitLeaseList,
 }

@@ -29,6 +29,9 @@ sealed class SlowReaders(World world)
 
     public void Begin(SimMember member)
     {
+        // The snapshot of a standby may be of an incomplete copy or of another history, which the server rejects.
+        if (world.HasPeer)
+            return;
         var view = member.Replica.State.View;
         for (var i = 0; i < ReadsPerInstall; i++)
         {

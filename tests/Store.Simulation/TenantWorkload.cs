@@ -12,7 +12,8 @@ namespace Store.Simulation;
 /// Generates the commands of an administrator and of the leader's background jobs: it creates, fences, changes, trims
 /// and deletes tenants. A command may be committed late or never, so many of them find a different state.
 /// </summary>
-sealed class TenantWorkload(World world)
+/// <param name="number">The number of the client, from which its lease IDs are derived.</param>
+sealed class TenantWorkload(World world, int number)
 {
     /// <summary>The name of a role and its user. The role is a tenant while role tenants are enabled.</summary>
     public const string RoleUser = "kamaji";
@@ -28,7 +29,7 @@ sealed class TenantWorkload(World world)
 
     static readonly string[] Keys = ["a", "b", "c", "d", "e"];
 
-    long lastLease = 100_000;
+    long lastLease = 100_000 + number * 1_000;
 
     public static IEnumerable<string> Users => [.. Names, SharedUser];
 
@@ -79,7 +80,9 @@ sealed class TenantWorkload(World world)
     public Command NextCommand()
     {
         var name = Names[Random.Next(Names.Length)];
-        var tenant = Model.Tenants.All.Find(each => each.Operation is not null) ?? Model.Tenants.Of(name);
+        var tenant = Model.Tenants.All.Find(each =>
+            each.Operation is { State: not (TenantState.Receiving or TenantState.Moved) }
+        ) ?? Model.Tenants.Of(name);
         if (tenant is not null && Random.Next(2) == 0)
             return new() { Trim = Trim(tenant) };
         var command = tenant switch

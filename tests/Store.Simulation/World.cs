@@ -19,7 +19,8 @@ public sealed record SimulationReport(
     int MultiRoundSnapshots,
     int OvertakenReads,
     TenantReport Tenants,
-    SliceReport Slices
+    SliceReport Slices,
+    PairReport? Pair = null
 );
 
 /// <summary>
@@ -32,12 +33,12 @@ public sealed class World
     readonly List<SimClient> clients = [];
     readonly List<SimWatcher> watchers = [];
     readonly List<ulong> probes = [];
-    readonly Faults faults;
     bool timingFaultsDisabled;
 
-    World(SimulationOptions options)
+    /// <param name="pair">The pair that this cluster belongs to, if any.</param>
+    internal World(SimulationOptions options, Schedule schedule, ClusterPair? pair = null)
     {
-        Options = options;
+        (Options, Schedule, Pair, History) = (options, schedule, pair, pair?.History ?? new());
         Random = new(options.Seed);
         StateOptions = new()
         {
@@ -48,13 +49,13 @@ public sealed class World
             // The slice size must be independent of the other choices that are derived from the seed.
             SliceKeys = options.Slices ? 1 + (uint)options.Seed % 13 % 3 : 0,
         };
-        Committed = new(options.Slices ? new(StateOptions, Slices) : null);
+        Committed = new(options.Slices || pair is not null ? new(StateOptions, Slices) : null);
         TenantCheck = new(this);
         Network = new(this);
         Nemesis = new(this);
         SlowReaders = new(this);
         WallClocks = new(this);
-        faults = new(this);
+        Faults = new(this);
         OneWayLinks = new(this);
         Scenarios = new(this);
         timingFaultsDisabled = Scenarios.IsActive;
@@ -63,6 +64,8 @@ public sealed class World
     internal int SnapshotsSent { get; set; }
 
     internal int MultiRoundSnapshots { get; set; }
+
+    internal Faults Faults { get; }
 
     internal Scenarios Scenarios { get; }
 
@@ -74,7 +77,12 @@ public sealed class World
 
     internal Random Random { get; }
 
-    internal Schedule Schedule { get; } = new();
+    internal Schedule Schedule { get; }
+
+    internal ClusterPair? Pair { get; }
+
+    /// <summary>Whether the cluster shares its keys and its model with another, as a primary or a standby.</summary>
+    internal bool HasPeer => Options.Pair is PairScenario.Switchover or PairScenario.Failover;
 
     internal SimNetwork Network { get; }
 
@@ -90,7 +98,7 @@ public sealed class World
 
     internal SliceReport Slices { get; } = new();
 
-    internal History History { get; } = new();
+    internal History History { get; }
 
     internal StateOptions StateOptions { get; }
 
@@ -100,15 +108,29 @@ public sealed class World
 
     internal IReadOnlyList<SimMember> UpMembers => [.. members.Values.Where(member => member.IsUp)];
 
+    /// <summary>The members that accept this cluster's watchers, which include those of its standby.</summary>
+    internal IEnumerable<SimMember> WatchableMembers =>
+        (
+            HasPeer ? Pair!.Clusters.SelectMany(cluster => cluster.LiveMembers)
+            : Pair is null ? UpMembers
+            : LiveMembers
+        ).Where(member => !member.IsPaused && member.Replica.State.View.Replication.ReadError == StoreError.None);
+
+    /// <summary>The members that are running and have not been removed.</summary>
+    internal List<SimMember> LiveMembers => [.. Members.Where(member => member.IsUp && Committed.IsMember(member.Id))];
+
     /// <summary>Runs the simulation to completion.</summary>
     /// <exception cref="SimulationFailureException">A guarantee was violated.</exception>
     public static SimulationReport Run(SimulationOptions options)
     {
-        var world = new World(options);
+        var schedule = new Schedule();
         try
         {
-            world.BootstrapCluster();
-            world.Schedule.RunUntil(options.FaultyMilliseconds * 1000L);
+            if (options.Pair != PairScenario.None)
+                return new ClusterPair(options, schedule).Run();
+            var world = new World(options, schedule);
+            world.Bootstrap([]);
+            schedule.RunUntil(options.FaultyMilliseconds * 1000L);
             world.HealAndConverge();
             world.Check();
             return world.Report();
@@ -125,46 +147,49 @@ public sealed class World
             )
         {
             throw new SimulationFailureException(
-                $"seed {options.Seed}, {world.Schedule.Now / 1000} ms, step {world.Schedule.Step}:"
+                $"seed {options.Seed}, {schedule.Now / 1000} ms, step {schedule.Step}:"
                     + $" {error.Message}\n  replay: {options.Replay}",
                 error
             );
         }
     }
 
-    void BootstrapCluster()
+    /// <param name="setup">Additional commands with which the log starts.</param>
+    /// <param name="firstClient">The number of the first client, from which its lease IDs are derived.</param>
+    internal void Bootstrap(IEnumerable<Command> setup, int firstClient = 0)
     {
         var initialMembers = Enumerable.Range(1, Options.Members).Select(number => new NodeId((ulong)number)).ToList();
         var bootstrap = initialMembers
             .Select((member, position) => CreateBootstrapEntry(member, position + 1))
             .ToList();
-        foreach (var command in Options.Tenants ? TenantWorkload.Setup : [])
+        foreach (var command in Options.Tenants ? TenantWorkload.Setup.Concat(setup) : setup)
             bootstrap.Add(new(new(1), bootstrap[^1].Index.Next, EntryKind.Normal, command.ToByteArray()));
         foreach (var initialMember in initialMembers)
             AddMember(initialMember).Disk.Bootstrap(bootstrap);
         foreach (var member in members.Values)
             member.Start();
         for (var i = 0; i < (Options.Tenants ? 1 : Options.Clients); i++)
-            clients.Add(new(this, i));
+            clients.Add(new(this, firstClient + i));
         for (var i = 0; i < Options.Watchers; i++)
             watchers.Add(new(this, i));
         if (Options.Tenants)
-            AddTenantClients();
+            AddTenantClients(firstClient);
         foreach (var client in clients)
             client.Start();
         foreach (var watcher in watchers)
             watcher.Start();
         Nemesis.Start();
-        faults.Start();
+        Faults.Start();
         Scenarios.Start();
         OneWayLinks.Start();
     }
 
-    void AddTenantClients()
+    void AddTenantClients(int first)
     {
-        foreach (var user in TenantWorkload.Users)
-            clients.Add(new(this, clients.Count) { User = user });
-        clients.Add(new(this, clients.Count) { Commands = new TenantWorkload(this).NextCommand });
+        string[] movers = Options.Pair == PairScenario.Move ? [MoveAdministrator.Name, MoveAdministrator.Name] : [];
+        foreach (var user in TenantWorkload.Users.Concat(movers))
+            clients.Add(new(this, first + clients.Count) { User = user });
+        clients.Add(new(this, first + clients.Count) { Commands = new TenantWorkload(this, first).NextCommand });
         foreach (var prefix in TenantWorkload.WatchedPrefixes)
             watchers.Add(new(this, watchers.Count, KeySpan.OfPrefix(prefix)));
     }
@@ -207,6 +232,7 @@ public sealed class World
             },
             TickMilliseconds = SimMember.TickMicroseconds / 1000,
             State = StateOptions,
+            Incarnation = Pair is null ? 0 : (ulong)Random.NextInt64(1, long.MaxValue),
             MaxApplyEntries = Options.Seed % 2 == 0 ? 1_000 : 2,
             // These limits are small enough that members fall behind the log and need snapshots.
             CatchUpEntries = Options.Seed % 4 == 0 ? 3UL : 20,
@@ -254,15 +280,15 @@ public sealed class World
         if (History.IsLocked(member, read))
             member.RunAfter(Random.Next(1_000, 20_000), () => ReadWhenUnlocked(member, read));
         else
-            History.ReadReady(Schedule.Step, member, read);
+            History.ReadReady(Schedule.Step, member, read, Options.Bug == Bug.CheckRoleBeforeReadIndex);
     }
 
     internal void BetweenSlices(SimMember member)
     {
         // Checking every view would take too long.
         if (Random.Next(4) == 0)
-            IncompleteViewCheck.Check(member, Committed.Model);
-        faults.BetweenSlices();
+            IncompleteViewCheck.Check(member, member.Model);
+        Faults.BetweenSlices();
     }
 
     internal void BetweenRounds(SimTransfer transfer)
@@ -270,16 +296,14 @@ public sealed class World
         if (Scenarios.IsActive)
             Scenarios.BetweenRounds(transfer);
         else
-            faults.BetweenRounds(transfer);
+            Faults.BetweenRounds(transfer);
     }
 
-    /// <summary>
-    /// Heals all faults. The cluster must then elect a leader, commit a write and converge to a single state.
-    /// </summary>
-    void HealAndConverge()
+    /// <summary>Heals all faults and stops the clients.</summary>
+    internal void Heal()
     {
         Nemesis.Stop();
-        faults.Stop();
+        Faults.Stop();
         WallClocks.Stop();
         timingFaultsDisabled = true;
         Network.Heal();
@@ -290,6 +314,14 @@ public sealed class World
             member.Resume();
             member.Start();
         }
+    }
+
+    /// <summary>
+    /// Heals all faults. The cluster must then elect a leader, commit a write and converge to a single state.
+    /// </summary>
+    void HealAndConverge()
+    {
+        Heal();
         var until = Schedule.Now + 120_000_000;
         Probe(until);
         // New entries can be committed while the watchers catch up, so both conditions must be true at the same step.
@@ -300,13 +332,14 @@ public sealed class World
             );
     }
 
-    bool HasConverged() =>
-        probes.Exists(Committed.Contains) && AllSlicesDone() && AllApplied() && AllAgree() && AllIntact();
+    bool HasConverged() => probes.Exists(Committed.Contains) && IsSettled();
+
+    internal bool IsSettled() => AllSlicesDone() && AllApplied() && AllAgree() && AllIntact();
 
     /// <summary>Also waits for the leases to expire, because the leader must repeat a locked revocation.</summary>
     bool AllSlicesDone() => !Options.Slices || (!Committed.IsSlicing && Committed.Model.LeaseCount == 0);
 
-    bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
+    internal bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
     /// <summary>Proposes writes until one is committed, which verifies that the cluster is available again.</summary>
     void Probe(long until)
@@ -328,7 +361,7 @@ public sealed class World
 
     bool AllApplied()
     {
-        var live = Members.Where(member => !member.IsRemoved && Committed.Model.IsMember(member.Id)).ToList();
+        var live = Members.Where(member => !member.IsRemoved && Committed.IsMember(member.Id)).ToList();
         return live.TrueForAll(member =>
             member.IsUp
             && member.Replica.Status is { Recovery: RecoveryPhase.None } status
@@ -343,16 +376,16 @@ public sealed class World
     bool AllAgree()
     {
         var views = Members
-            .Where(member => member.IsUp && Committed.Model.IsMember(member.Id))
+            .Where(member => member.IsUp && Committed.IsMember(member.Id))
             .Select(member => member.Replica.State.View)
             .ToList();
         return views.TrueForAll(view => view.StateHash == views[0].StateHash && view.Cluster.Alarms.IsEmpty);
     }
 
     bool AllIntact() =>
-        !Members.Any(member => member.IsUp && Committed.Model.IsMember(member.Id) && member.Disk.BitRot.IsPresent);
+        !Members.Any(member => member.IsUp && Committed.IsMember(member.Id) && member.Disk.BitRot.IsPresent);
 
-    string DescribeMembers() =>
+    internal string DescribeMembers() =>
         string.Join(
             "; ",
             Members.Select(member =>
@@ -368,23 +401,29 @@ public sealed class World
 
     void Check()
     {
-        History.Check(Committed);
-        WallClocks.Check(UpMembers.First(member => Committed.Model.IsMember(member.Id)));
-        foreach (var watcher in watchers)
-            watcher.Check(Committed.Model);
-        List<SimMember> live = [.. Members.Where(member => member.IsUp && Committed.Model.IsMember(member.Id))];
-        StateCheck.CheckConverged(live, Committed.Model);
-        TenantCheck.CheckConverged(live);
+        History.Check();
+        WallClocks.Check(LiveMembers[0]);
+        CheckState();
     }
 
-    SimulationReport Report() =>
+    internal void CheckState()
+    {
+        foreach (var watcher in watchers)
+            watcher.Check();
+        // A standby that has copied its source has a different compaction point.
+        var compacted = HasPeer ? Committed.Reference.View.Compacted.Value : Committed.Model.Compacted;
+        StateCheck.CheckConverged(LiveMembers, Committed, compacted);
+        TenantCheck.CheckConverged(LiveMembers);
+    }
+
+    internal SimulationReport Report() =>
         new(
             Schedule.Step,
             Committed.Count,
             History.Acknowledged,
             History.Reads,
             watchers.Sum(watcher => watcher.EventCount),
-            faults.Crashes,
+            Faults.Crashes,
             Leaders.Count,
             SnapshotsSent,
             MultiRoundSnapshots,

@@ -8,15 +8,25 @@ namespace Store.Simulation;
 /// Records the committed log as the members apply it. Every member must apply the same entry at a given index (State
 /// Machine Safety, Raft §5.4.3). Client histories are checked against this log.
 /// </summary>
-/// <param name="slices">The tracker of sliced commands, or <c>null</c> if the run has none.</param>
+/// <param name="slices">The tracker of sliced commands, or <c>null</c> for one cluster without slices.</param>
 sealed class CommittedLog(SliceTracker? slices)
 {
     readonly Dictionary<LogIndex, Entry> outOfOrder = [];
     readonly List<Entry> entries = [];
     readonly Dictionary<ulong, LogIndex> requests = [];
+    readonly SortedSet<ulong> members = [];
+    readonly List<LogPosition> positions = [];
 
     /// <summary>The state of the reference model after applying the log.</summary>
-    public ModelStore Model { get; } = new();
+    public ModelStore Model { get; set; } = new();
+
+    /// <summary>The checks for a cluster that is one of a pair.</summary>
+    public PairCheck? Pair { get; set; }
+
+    /// <summary>A state machine that applies the log without faults.</summary>
+    public StateMachine Reference => slices!.State;
+
+    public IEnumerable<ulong> Members => members;
 
     /// <summary>The clock readings in the log, each with the revision that it timestamps.</summary>
     public List<(long Revision, ClockReading Clock)> ClockReadings { get; } = [];
@@ -26,6 +36,14 @@ sealed class CommittedLog(SliceTracker? slices)
     public int Count => entries.Count;
 
     public bool IsSlicing => slices is { IsSlicing: true };
+
+    public bool IsMember(NodeId id) => members.Contains(id.Value);
+
+    /// <summary>Returns the position of an entry. An entry that has not been recorded yet gets the latest one.</summary>
+    public LogPosition PositionOf(LogIndex index) =>
+        index == LogIndex.Zero ? new(0, positions.FirstOrDefault().Model ?? Model)
+        : index > Last ? new(long.MaxValue, Model)
+        : positions[(int)index.Value - 1];
 
     public bool Contains(ulong requestId) => requests.ContainsKey(requestId);
 
@@ -60,17 +78,29 @@ sealed class CommittedLog(SliceTracker? slices)
         entries.Add(entry);
         var isChange = entry.Kind == EntryKind.ConfigChange;
         var command = isChange || entry.Data.IsEmpty ? null : Command.Parser.ParseFrom(entry.Data.Span);
+        var before = slices?.State.View;
         var step = slices?.Apply(entry, command) ?? new(command);
         if (isChange)
-            Model.ApplyConfigChange(entry);
-        if (step.Effective is { } effective)
+            ApplyConfigChange(ConfigChange.Decode(entry.Data));
+        // The model sees only the commands of the cluster that serves it.
+        var serves = before is null || before.Replication.WriteError == StoreError.None;
+        if (serves && step.Effective is { } effective)
             Apply(entry, effective, step.LacksSpaceAt);
         if (step.Finished is { } finished)
             Model.Finish(finished);
-        if (slices is not null && slices.Revision != Model.Revision)
+        positions.Add(Pair?.OnApplied(this, before!, command, step.Error) ?? new(entries.Count, Model));
+        if (slices is { State.View.Replication.WriteError: StoreError.None } && slices.Revision != Model.Revision)
             throw new SimulationFailureException(
                 $"entry {entry.Index} {command} leads to revision {slices.Revision} instead of {Model.Revision}"
             );
+    }
+
+    void ApplyConfigChange(ConfigChange change)
+    {
+        if (change.Kind == ConfigChangeKind.Remove)
+            members.Remove(change.Node.Value);
+        else if (change.Kind != ConfigChangeKind.Update)
+            members.Add(change.Node.Value);
     }
 
     void Apply(Entry entry, Command command, Revision? lacksSpaceAt)
@@ -87,3 +117,7 @@ sealed class CommittedLog(SliceTracker? slices)
             ClockReadings.Add((Model.Revision.Value, new(clock.WallMs, clock.MonotonicMs, clock.BootId)));
     }
 }
+
+/// <summary>The position of a log entry in the order in which the entries of all clusters were committed.</summary>
+/// <param name="Model">The model that describes the cluster's keys after the entry.</param>
+readonly record struct LogPosition(long Order, ModelStore Model);

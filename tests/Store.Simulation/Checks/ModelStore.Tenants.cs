@@ -59,6 +59,9 @@ sealed partial class ModelStore
     /// <summary>Checks the fence, the permissions and the quota for a command of a user other than root.</summary>
     StoreError Admit(Command command, Revision? lacksSpaceAt)
     {
+        var owner = Tenants.All.Find(each => each.Id == leases.GetValueOrDefault(command.LeaseRevoke?.ID ?? 0));
+        if (owner?.Operation?.State is TenantState.Receiving or TenantState.Moved)
+            return StoreError.TenantUnavailable;
         if (command.Username is "" or AuthView.Root)
             return StoreError.None;
         var tenant = Tenants.Of(command.Username);

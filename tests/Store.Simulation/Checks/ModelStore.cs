@@ -26,7 +26,6 @@ sealed partial class ModelStore
 
     /// <summary>The leases, each with the ID of the tenant that owns it, or 0.</summary>
     readonly SortedDictionary<long, uint> leases = [];
-    readonly SortedDictionary<ulong, bool> members = [];
 
     public Revision Revision { get; private set; } = Revision.Initial;
 
@@ -46,10 +45,6 @@ sealed partial class ModelStore
 
     public ModelResult? Result(ulong requestId) => results.GetValueOrDefault(requestId);
 
-    public bool IsMember(NodeId id) => members.ContainsKey(id.Value);
-
-    public IEnumerable<ulong> Members => members.Keys;
-
     /// <summary>Returns the keys that were live at the revision.</summary>
     public SortedDictionary<string, KeyValue> At(long revision)
     {
@@ -65,15 +60,6 @@ sealed partial class ModelStore
                 state[key] = change.KeyValue;
         }
         return state;
-    }
-
-    public void ApplyConfigChange(Entry entry)
-    {
-        var change = ConfigChange.Decode(entry.Data);
-        if (change.Kind == ConfigChangeKind.Remove)
-            members.Remove(change.Node.Value);
-        else if (change.Kind != ConfigChangeKind.Update)
-            members[change.Node.Value] = change.Kind == ConfigChangeKind.AddLearner;
     }
 
     /// <summary>Returns whether a key is in a range in the form that the etcd API uses.</summary>

@@ -52,6 +52,8 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
     /// <summary>Whether the running command is a restore that has not taken effect yet.</summary>
     bool IsPlanning => state.IsSlicing && state.View.Incomplete is null;
 
+    public StateMachine State => state;
+
     public bool IsSlicing => state.IsSlicing;
 
     public Revision Revision => state.View.Revision;
@@ -74,7 +76,8 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
                 : IsPlanning && ReferenceEquals(command, running) ? null
                 : command,
             Finished: IsSlicing ? null : running,
-            LacksSpaceAt: error == StoreError.NoSpace ? before.Incomplete?.Revision : null
+            LacksSpaceAt: error == StoreError.NoSpace ? before.Incomplete?.Revision : null,
+            Error: error
         );
         if (step.Effective?.Restore is not null && state.View.Incomplete is not null)
             report.Restores++;
@@ -104,4 +107,9 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
 /// <param name="Effective">The command that takes effect, if any. A restore does so when its planning ends.</param>
 /// <param name="Finished">The sliced command whose last slice the entry is, if any.</param>
 /// <param name="LacksSpaceAt">The incomplete revision, if the command exceeded a quota while there was one.</param>
-readonly record struct SliceStep(Command? Effective, Command? Finished = null, Revision? LacksSpaceAt = null);
+readonly record struct SliceStep(
+    Command? Effective,
+    Command? Finished = null,
+    Revision? LacksSpaceAt = null,
+    StoreError Error = StoreError.None
+);

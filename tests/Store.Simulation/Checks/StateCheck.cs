@@ -14,8 +14,9 @@ static class StateCheck
 {
     static readonly RangeRequest AllKeys = new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
 
-    public static void CheckConverged(IReadOnlyList<SimMember> members, ModelStore model)
+    public static void CheckConverged(IReadOnlyList<SimMember> members, CommittedLog log, long compacted)
     {
+        var model = log.Model;
         var hashes = new HashSet<(uint, Revision, Revision)>();
         foreach (var member in members)
         {
@@ -24,15 +25,15 @@ static class StateCheck
                 throw new SimulationFailureException(
                     $"{member.Id} is at revision {view.Revision}, but the model is at revision {model.Revision}"
                 );
-            if (view.Compacted.Value != model.Compacted)
+            if (view.Compacted.Value != compacted)
                 throw new SimulationFailureException(
                     $"{member.Id} is compacted at revision {view.Compacted}, but the model is compacted at revision"
-                        + $" {model.Compacted}"
+                        + $" {compacted}"
                 );
             var rows = view.Range(AllKeys).KeyValues.Select(row => KeyValue.Parser.ParseFrom(row.Span));
             if (!rows.SequenceEqual(model.Live.Values))
                 throw new SimulationFailureException($"the keys on {member.Id} differ from the model");
-            if (!member.Cluster.Members.Keys.SequenceEqual(model.Members.Select(id => new NodeId(id))))
+            if (!member.Cluster.Members.Keys.SequenceEqual(log.Members.Select(id => new NodeId(id))))
                 throw new SimulationFailureException($"the member list on {member.Id} differs from the committed log");
             while (member.Replica.State.CompactBatch(1000)) { }
             var hash = member.Replica.State.View.HashKv(view.Revision);

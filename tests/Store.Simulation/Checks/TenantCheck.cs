@@ -20,7 +20,7 @@ sealed class TenantCheck(World world)
     public void Check(SimMember member)
     {
         var view = member.Replica.State.View;
-        if (Model.KeyspacesAt(view.Applied) is not { } expected)
+        if (world.HasPeer || Model.KeyspacesAt(view.Applied) is not { } expected)
             return;
         CheckUsage(member, view, expected);
         foreach (var region in expected.Regions)
@@ -33,7 +33,7 @@ sealed class TenantCheck(World world)
     /// <summary>Checks that compaction has left nothing behind. All members must have finished compacting.</summary>
     public void CheckConverged(IReadOnlyList<SimMember> members)
     {
-        if (!world.Options.Tenants)
+        if (!world.Options.Tenants || world.HasPeer)
             return;
         foreach (var member in members)
         {
