@@ -91,6 +91,8 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
                 or { Step: { BeginCopy: not null } or { Promote: not null } or { BeginFencing: > 0 } }
         )
             pair.AtCriticalStage();
+        if (command.Fence?.Attempt is not null)
+            pair.Link.OnFenced();
         foreach (var link in log.Reference.View.Replication.Links.Values)
             CheckProblem(log, link.Link.SwitchoverFailure ?? link.Progress.Problem);
         if (pair.Options.Pair == PairScenario.Move)

@@ -9,6 +9,9 @@ sealed class SimLink(ClusterPair pair)
     const int MaxLateMicroseconds = 15_000_000;
 
     readonly HashSet<World> unreachable = [];
+
+    /// <summary>The late requests that wait for the next fence, because they can do the most harm at that time.</summary>
+    readonly List<Action> held = [];
     double loss;
     int maxDelayMicroseconds = 5_000;
 
@@ -40,13 +43,31 @@ sealed class SimLink(ClusterPair pair)
             Send(to, deliver);
         for (var copies = choice is >= 0 and < 6 ? Random.Next(1, 4) : 0; copies > 0; copies--)
         {
-            LateRequests++;
-            pair.Schedule.After(Random.Next(Random.Next(MaxLateMicroseconds)), () =>
-            {
-                LateRequests--;
-                deliver();
-            });
+            if (Random.Next(2) == 0)
+                held.Add(deliver);
+            else
+                SendLate(deliver, Random.Next(MaxLateMicroseconds));
         }
+    }
+
+    /// <summary>Delivers about half of the held requests.</summary>
+    public void OnFenced()
+    {
+        foreach (var deliver in held.FindAll(_ => Random.Next(2) == 0))
+        {
+            held.Remove(deliver);
+            SendLate(deliver, maxMicroseconds: 10_000);
+        }
+    }
+
+    void SendLate(Action deliver, int maxMicroseconds)
+    {
+        LateRequests++;
+        pair.Schedule.After(Random.Next(maxMicroseconds), () =>
+        {
+            LateRequests--;
+            deliver();
+        });
     }
 
     void Change()
