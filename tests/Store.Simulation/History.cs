@@ -91,7 +91,7 @@ sealed class History
         && open.GetValueOrDefault(read.ReadId)?.Range is { } range
         && member.Replica.State.View.IsLocked(range);
 
-    /// <summary>Returns whether a member's cluster serves a user's keys, as <c>NodeCalls.CheckServes</c> does.</summary>
+    /// <summary>Returns whether a member's cluster serves a user's keys, like <c>NodeCalls.CheckServes</c>.</summary>
     public static bool Serves(SimMember member, string user) =>
         member.Replica.State.View is { Replication.WriteError: StoreError.None } view
         && (user != MoveAdministrator.Name || view.Auth.TenantOf(user) is { IsFenced: false });

@@ -39,7 +39,7 @@ sealed class CommittedLog(SliceTracker? slices)
 
     public bool IsMember(NodeId id) => members.Contains(id.Value);
 
-    /// <summary>Returns the position of an entry. An entry that has not been recorded yet gets the latest one.</summary>
+    /// <summary>Returns the position of an entry. One that has not been recorded yet gets the latest.</summary>
     public LogPosition PositionOf(LogIndex index) =>
         index == LogIndex.Zero ? new(0, positions.FirstOrDefault().Model ?? Model)
         : index > Last ? new(long.MaxValue, Model)

@@ -79,10 +79,10 @@ static class HandoverCheck
         )
         + string.Concat(
             view.Auth.Tenants.All.OrderBy(tenant => tenant.Id)
-                .Select(tenant =>
-                    $" {tenant.Record} {(view.UsageOf(tenant.Id).Keys, view.UsageOf(tenant.Id).Leases, view.UsageOf(tenant.Id).Bytes)}"
-                )
+                .Select(tenant => $" {tenant.Record} {Format(view.UsageOf(tenant.Id))}")
         );
+
+    static string Format(KeyspaceUsage usage) => $"{usage.Keys} keys, {usage.Leases} leases, {usage.Bytes} bytes";
 
     static void Require<T>(string what, T found, T expected)
     {

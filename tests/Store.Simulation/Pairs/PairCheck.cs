@@ -40,7 +40,7 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
         return new(++order, log.Model);
     }
 
-    /// <summary>Replication commands must be deterministic. The members' own comparison would repair a difference.</summary>
+    /// <summary>Checks determinism after every step, because the members would repair a difference silently.</summary>
     public void CheckHash(CommittedLog log, SimMember member)
     {
         var view = member.Replica.State.View;

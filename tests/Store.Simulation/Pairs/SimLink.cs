@@ -10,7 +10,7 @@ sealed class SimLink(ClusterPair pair)
 
     readonly HashSet<World> unreachable = [];
 
-    /// <summary>The late requests that wait for the next fence, because they can do the most harm at that time.</summary>
+    /// <summary>The late requests that wait for the next fence, when they can do the most harm.</summary>
     readonly List<Action> held = [];
     double loss;
     int maxDelayMicroseconds = 5_000;

@@ -71,7 +71,7 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
 
     static bool IsStandby(World cluster) => ViewOf(cluster).Replication.Role == ClusterRole.Standby;
 
-    /// <summary>The standby must know of the previous failover. Otherwise, both could choose the same revision.</summary>
+    /// <summary>A standby that has missed the previous failover could choose the same revision.</summary>
     bool CanFailOver(World cluster) => IsStandby(cluster) && !pair.Check.IsAbandoned(cluster);
 
     void Follow(World cluster)
