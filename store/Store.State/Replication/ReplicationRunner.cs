@@ -228,26 +228,16 @@ sealed partial class ReplicationRunner
 
     void StartEpoch(Epoch epoch)
     {
-        var (link, epochs) = (table.View.Cluster, Lineage.Of(table.View, cluster.View));
-        // A cluster that has switched over but not yet followed its successor continues the successor's epochs, so
-        // that the successor accepts this promotion when it returns.
-        if (
-            table.View.Record.Fence?.SupersededBy is { Count: > 0 } newer
-            && Lineage.Fork(epochs, newer) >= store.Revision
-            && !newer.Skip(epochs.Count).Any(each => each.Forced)
-        )
-            epochs = newer;
-        epochs =
-        [
-            .. epochs,
+        var (link, earlier) = (table.View.Cluster, EpochsToContinue());
+        SetEpochs([
+            .. earlier,
             new(epoch)
             {
-                Number = (ulong)epochs.Count,
+                Number = (ulong)earlier.Count,
                 StartRevision = store.Revision,
                 StartRevisionTimeMs = link?.Progress.RevisionTimeMs ?? 0,
             },
-        ];
-        SetEpochs(epochs);
+        ]);
         if (link is not null)
         {
             var promoted = new Link
@@ -260,6 +250,21 @@ sealed partial class ReplicationRunner
             table.TakeFragments(0);
         }
         Release(0);
+    }
+
+    /// <summary>
+    /// A cluster that has switched over but not yet followed its successor continues the successor's epochs, so that
+    /// the successor accepts this promotion when it returns.
+    /// </summary>
+    IReadOnlyList<Epoch> EpochsToContinue()
+    {
+        var own = Lineage.Of(table.View, cluster.View);
+        return
+            table.View.Record.Fence?.SupersededBy is { Count: > 0 } newer
+            && Lineage.Fork(own, newer) >= store.Revision
+            && !newer.Skip(own.Count).Any(each => each.Forced)
+            ? newer
+            : own;
     }
 
     void SetEpochs(IReadOnlyList<Epoch> epochs) =>
