@@ -21,27 +21,25 @@ sealed class MoveAdministrator(ClusterPair pair) : IAdministrator
 
     World? Home => pair.Clusters.FirstOrDefault(cluster => StateOf(cluster) == TenantState.Active);
 
-    /// <summary>The user exists at the target from the start, because the model does not know unknown users.</summary>
+    /// <summary>
+    /// The target starts with the user and with another tenant. The model knows only how a cluster with tenants treats
+    /// a user who has no role.
+    /// </summary>
     public IEnumerable<Command> SetupOf(World cluster)
     {
-        var create = new TenantCreateRequest
-        {
-            Name = Name,
-            Users = { Name },
-            Limits = new() { QuotaBytes = 100_000 },
-        };
-        var command =
+        List<Command> setup =
             cluster == pair.Clusters[0]
-                ? new Command
-                {
-                    Tenant = new() { Create = create, Seed = NewSeed() },
-                }
-                : new()
-                {
-                    UserAdd = new() { Name = Name, NoPassword = true },
-                };
-        TenantWorkload.Authenticate(command);
-        return [command];
+                ? [CreateTenant(Name)]
+                :
+                [
+                    CreateTenant("idle"),
+                    new()
+                    {
+                        UserAdd = new() { Name = Name, NoPassword = true },
+                    },
+                ];
+        setup.ForEach(TenantWorkload.Authenticate);
+        return setup;
     }
 
     public void Act()
@@ -126,6 +124,20 @@ sealed class MoveAdministrator(ClusterPair pair) : IAdministrator
             Seed = NewSeed(),
         };
         Propose(pair.Other(home), new ReplicationCommand { Create = create });
+    }
+
+    Command CreateTenant(string name)
+    {
+        var create = new TenantCreateRequest
+        {
+            Name = name,
+            Users = { name },
+            Limits = new() { QuotaBytes = 100_000 },
+        };
+        return new()
+        {
+            Tenant = new() { Create = create, Seed = NewSeed() },
+        };
     }
 
     ByteString NewSeed()
