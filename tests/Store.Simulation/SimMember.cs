@@ -49,6 +49,9 @@ sealed class SimMember(World world, NodeId id)
     /// <summary>Changes whenever the server would end its clients' streams.</summary>
     public int StreamGeneration { get; private set; }
 
+    /// <summary>The number of times that a snapshot has lowered the revision, which cancels all watches.</summary>
+    public int Rollbacks { get; private set; }
+
     /// <summary>The model that describes this member's keys.</summary>
     public ModelStore Model => world.Committed.PositionOf(Replica.State.Applied).Model;
 
@@ -303,6 +306,7 @@ sealed class SimMember(World world, NodeId id)
     {
         StreamGeneration += view.Replication.EndsStreamsOf(replication) ? 1 : 0;
         replication = view.Replication;
+        Rollbacks += view.Revision < Hub!.Published ? 1 : 0;
         if (world.Options.Bug == Bug.WatchSkips && view.Revision > Hub!.Published.Next)
             Hub.Publish(view.Revision, new LastRevisionOnly(view));
         else

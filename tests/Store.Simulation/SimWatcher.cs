@@ -95,17 +95,21 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
         readonly WatchHub hub;
         readonly WatchStream stream;
         readonly int generation;
+        readonly int rollbacks;
         bool isScheduled;
 
         public Connection(SimWatcher watcher, SimMember member)
         {
             (this.watcher, this.member, hub, generation) = (watcher, member, member.Hub!, member.StreamGeneration);
+            rollbacks = member.Rollbacks;
             stream = new(hub, new() { MaxBatchBytes = 200, MaxBatchRevisions = 5 }, Wake);
         }
 
         World World => watcher.world;
 
         public ModelStore Model => member.Model;
+
+        public bool WasRolledBack => member.Rollbacks != rollbacks;
 
         public void Open(WatchSpec spec)
         {
@@ -199,7 +203,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
                 next = Math.Max(next, header + 1);
                 break;
             case WatchReplyKind.Compacted:
-                if (response.CompactRevision.Value > HighestPoint)
+                if (response.CompactRevision.Value > HighestPoint && !connection!.WasRolledBack)
                     throw new SimulationFailureException(
                         $"watcher {number} was canceled at revision {response.CompactRevision}, although its keys are"
                             + $" compacted only up to revision {HighestPoint}"

@@ -336,8 +336,13 @@ public sealed class World
 
     internal bool IsSettled() => AllSlicesDone() && AllApplied() && AllAgree() && AllIntact();
 
-    /// <summary>Also waits for the leases to expire, because the leader must repeat a locked revocation.</summary>
-    bool AllSlicesDone() => !Options.Slices || (!Committed.IsSlicing && Committed.Model.LeaseCount == 0);
+    /// <summary>
+    /// Also waits for the leases to expire, because the leader must repeat a locked revocation. A failover can leave
+    /// the placeholders of leases, which last much longer.
+    /// </summary>
+    bool AllSlicesDone() =>
+        !Options.Slices
+        || (!Committed.IsSlicing && (Committed.Model.LeaseCount == 0 || Options.Pair == PairScenario.Failover));
 
     internal bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
