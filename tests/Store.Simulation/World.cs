@@ -338,11 +338,14 @@ public sealed class World
 
     /// <summary>
     /// Also waits for the leases to expire, because the leader must repeat a locked revocation. A failover can leave
-    /// the placeholders of leases, which last much longer.
+    /// the placeholders of leases, which last much longer, and the leases of a moved tenant never expire.
     /// </summary>
     bool AllSlicesDone() =>
         !Options.Slices
-        || (!Committed.IsSlicing && (Committed.Model.LeaseCount == 0 || Options.Pair == PairScenario.Failover));
+        || (
+            !Committed.IsSlicing
+            && (Committed.Model.LeaseCount == 0 || Options.Pair is PairScenario.Failover or PairScenario.Move)
+        );
 
     internal bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
