@@ -34,8 +34,9 @@ sealed class SimTarget(ClusterPair pair, World cluster, SimMember member) : Sync
 
     public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken)
     {
-        using var pinned = View.Pin();
-        var digest = ContentHash.Of(pinned, tenant, pinned.View.Revision.Value, after, () => { });
+        ContentDigest digest;
+        using (var pinned = View.Pin())
+            digest = ContentHash.Of(pinned, tenant, pinned.View.Revision.Value, after, () => { });
         return Start<ContentDigest>(done => pair.Schedule.After(pair.Random.Next(10_000), () => done(digest)));
     }
 
