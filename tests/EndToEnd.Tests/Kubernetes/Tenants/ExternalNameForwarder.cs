@@ -36,7 +36,7 @@ sealed class ExternalNameForwarder : IAsyncDisposable
 
     async Task FollowAsync()
     {
-        using var interval = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+        using var interval = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (!stop.IsCancellationRequested && await interval.WaitForNextTickAsync(CancellationToken.None))
             await UpdateAsync();
     }
