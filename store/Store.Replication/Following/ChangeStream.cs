@@ -12,7 +12,9 @@ sealed class ChangeStream(
     CancellationToken canceled
 )
 {
-    /// <summary>The interval at which leases, compaction points and the progress of an idle link are replicated.</summary>
+    /// <summary>
+    /// The interval at which leases, compaction points and the progress of an idle link are replicated.
+    /// </summary>
     const long MetadataIntervalMs = 1_000;
 
     /// <summary>Listing the leases takes time on both sides, so many leases lengthen the interval.</summary>
@@ -121,7 +123,9 @@ sealed class ChangeStream(
         return true;
     }
 
-    /// <summary>Pulls until the target has the source's current state. Returns <c>false</c> if it needs a copy.</summary>
+    /// <summary>
+    /// Pulls until the target has the source's current state. Returns <c>false</c> if it needs a copy.
+    /// </summary>
     async Task<bool> CatchUpAsync(bool untilSteady = false)
     {
         for (var steady = 0; await PullAsync(isExact: true) is { } pulled; )

@@ -128,7 +128,9 @@ public sealed class Follower(IChangeSource source, IChangeTarget target, uint te
             await source.FenceAsync(new() { SupersededBy = { Lineage.Of(target.View) } }, canceled);
     }
 
-    /// <summary>A switchover that cannot start is canceled, so that it does not happen unexpectedly much later.</summary>
+    /// <summary>
+    /// A switchover that cannot start is canceled, so that it does not happen unexpectedly much later.
+    /// </summary>
     static async Task ReportContactAsync(LinkWriter writer, SourceInfo info, Problem? problem)
     {
         var link = writer.Current;

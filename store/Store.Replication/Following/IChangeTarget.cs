@@ -10,7 +10,9 @@ namespace Store.Replication.Following;
 /// </summary>
 public interface IChangeTarget
 {
-    /// <summary>The latest state. It includes every command for which <see cref="ProposeAsync"/> has returned.</summary>
+    /// <summary>
+    /// The latest state. It includes every command for which <see cref="ProposeAsync"/> has returned.
+    /// </summary>
     StateView View { get; }
 
     /// <summary>The cluster's quota, or 0 for none.</summary>
@@ -31,7 +33,9 @@ public interface IChangeTarget
     /// <summary>Applies a command and returns its error. After a timeout, the command may still be applied.</summary>
     Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken);
 
-    /// <summary>Returns the <see cref="ContentHash"/> of the current keys that were modified after a revision.</summary>
+    /// <summary>
+    /// Returns the <see cref="ContentHash"/> of the current keys that were modified after a revision.
+    /// </summary>
     Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken);
 
     Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken);

@@ -9,7 +9,9 @@ using Store.State;
 
 namespace Store.Replication.Service;
 
-/// <summary>Lets a follower write to a running member. A tenant's changes yield to the other tenants' requests.</summary>
+/// <summary>
+/// Lets a follower write to a running member. A tenant's changes yield to the other tenants' requests.
+/// </summary>
 public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options, TimeProvider time) : IChangeTarget
 {
     const int MaxBytes = 512 << 10;

@@ -20,7 +20,9 @@ public static class ReplicationMethods
             new ServerStream<LostWritesRequest>(links.LostWritesAsync, RootOnly, ManagesAuth | Unmetered),
         ];
 
-    /// <summary>A target's requests do not queue behind those of clients, so that load does not turn into lag.</summary>
+    /// <summary>
+    /// A target's requests do not queue behind those of clients, so that load does not turn into lag.
+    /// </summary>
     public static RpcMethod[] Methods(SourceService source) =>
         [
             new Unary<DescribeRequest>(source.DescribeAsync, RootOnly, Unmetered) { Flow = FlowClass.Exempt },

@@ -330,8 +330,8 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         );
 
     /// <summary>
-    /// Reads the superseded total from the first row after a revision, which may follow a gap. Tenants' rows may already
-    /// have been deleted, but they do not change the total, so every member gets the same result.
+    /// Reads the superseded total from the first row after a revision, which may follow a gap. Tenants' rows may
+    /// already have been deleted, but they do not change the total, so every member gets the same result.
     /// </summary>
     long SupersededUpTo(long revision)
     {

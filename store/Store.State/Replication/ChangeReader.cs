@@ -20,7 +20,9 @@ public sealed class ChangeReader
 
     Keyspace Keyspace => tenant?.Keyspace ?? Keyspace.Whole;
 
-    /// <summary>Can return <c>StandbyCopying</c>, <c>NoLeader</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.</summary>
+    /// <summary>
+    /// Can return <c>StandbyCopying</c>, <c>NoLeader</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.
+    /// </summary>
     public static StoreError Describe(PinnedView pinned, DescribeRequest request, out SourceInfo info)
     {
         var view = pinned.View;

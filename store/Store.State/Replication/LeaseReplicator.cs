@@ -13,7 +13,8 @@ sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth
         batch.Leases.All(lease => lease is { Id: not 0, Ttl: >= 0 and <= RequestValidation.MaxLeaseTtlSeconds });
 
     /// <summary>
-    /// Returns why a lease can neither expire nor be renewed: its owner is served by another cluster, or is about to be.
+    /// Returns why a lease can neither expire nor be renewed: its owner is served by another cluster, or is about to
+    /// be.
     /// </summary>
     public StoreError HoldOf(LeaseInfo? lease) =>
         replication.View.WriteError is not StoreError.None and var error ? error

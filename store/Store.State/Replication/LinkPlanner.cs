@@ -155,7 +155,7 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
     Problem OtherIdentity() =>
         ProblemOf(
             ProblemReason.OtherIdentity,
-            $"this cluster has data with the identity {(own.Count > 0 ? own[0].Id : 0):x16}, but the source's identity is"
+            $"this cluster has data with the identity {(own.Count > 0 ? own[0].Id : 0):x16}, but the source has"
                 + $" {source.Epochs[0].Id:x16}; correct the source, or start the standby with empty data directories"
         );
 

@@ -3,7 +3,9 @@ using Store.Protocol.Tenants;
 
 namespace Store.State;
 
-/// <summary>Decides whether a tenant can receive a move. The rules are checked on arrival and again when applied.</summary>
+/// <summary>
+/// Decides whether a tenant can receive a move. The rules are checked on arrival and again when applied.
+/// </summary>
 public static class MoveRules
 {
     /// <summary>

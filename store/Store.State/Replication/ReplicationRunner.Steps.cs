@@ -7,7 +7,9 @@ using Kind = Store.Protocol.Replicated.LinkStep.KindOneofCase;
 
 namespace Store.State;
 
-/// <content>Applies the follower's steps. Each step is checked against the link as it is at that point in the log.</content>
+/// <content>
+/// Applies the follower's steps. Each step is checked against the link as it is at that point in the log.
+/// </content>
 sealed partial class ReplicationRunner
 {
     StoreError Step(LinkStep step, Command command, LogIndex index)

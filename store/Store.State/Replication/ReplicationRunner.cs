@@ -69,7 +69,9 @@ sealed partial class ReplicationRunner
         return error;
     }
 
-    /// <summary>Returns whether a cluster has nothing that becoming a standby could destroy, apart from users.</summary>
+    /// <summary>
+    /// Returns whether a cluster has nothing that becoming a standby could destroy, apart from users.
+    /// </summary>
     public static bool IsEmpty(long revision, AuthView auth, ReplicationView replication) =>
         revision == Revision.Initial.Value && auth.Tenants.All.IsEmpty && replication.Record.Epochs.Count == 0;
 

@@ -67,7 +67,9 @@ sealed class ReplicationTable(AppliedBatch batch)
             record.Gaps.Add(new RevisionGap { After = after, Last = last });
         });
 
-    /// <summary>Stores a fragment, unless it is out of order. The first fragment replaces an unfinished batch.</summary>
+    /// <summary>
+    /// Stores a fragment, unless it is out of order. The first fragment replaces an unfinished batch.
+    /// </summary>
     public bool TryAddFragment(uint tenant, BatchFragment fragment)
     {
         if (fragment.Index == 0)

@@ -18,8 +18,8 @@ sealed class TenantReplicator(
 )
 {
     /// <summary>
-    /// Applies a batch, or returns an error without changing anything. A batch that exceeds the cluster's quota does not
-    /// raise the NOSPACE alarm, which would stop the other tenants.
+    /// Applies a batch, or returns an error without changing anything. A batch that exceeds the cluster's quota does
+    /// not raise the NOSPACE alarm, which would stop the other tenants.
     /// </summary>
     public StoreError Apply(
         ChangeBatch batch,

@@ -26,7 +26,9 @@ public interface IEventHistory
     /// </summary>
     Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) => from;
 
-    /// <summary>Returns the first revision, at least <paramref name="from"/>, that the cluster has not skipped.</summary>
+    /// <summary>
+    /// Returns the first revision, at least <paramref name="from"/>, that the cluster has not skipped.
+    /// </summary>
     Revision AfterGap(Revision from) => from;
 
     /// <summary>

@@ -5,7 +5,9 @@ using static Store.Protocol.Replication.ReplicationService;
 
 namespace Benchmarks;
 
-/// <summary>Moves a large tenant under writes, while small control planes run as other tenants on both clusters.</summary>
+/// <summary>
+/// Moves a large tenant under writes, while small control planes run as other tenants on both clusters.
+/// </summary>
 /// <param name="report">Receives the name, goal and value of each result.</param>
 sealed class MoveBenchmark(Options options, Action<string, Goal, double> report)
 {

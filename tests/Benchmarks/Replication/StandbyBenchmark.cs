@@ -6,8 +6,9 @@ using static Store.Protocol.Replication.ReplicationService;
 namespace Benchmarks;
 
 /// <summary>
-/// Measures a standby's lag and its cost to the primary at half of the primary's peak write rate, and then a switchover.
-/// The cost is relative to a third cluster without a standby, which gets the same load in alternating rounds.
+/// Measures a standby's lag and its cost to the primary at half of the primary's peak write rate, and then a
+/// switchover. The cost is relative to a third cluster without a standby, which gets the same load in alternating
+/// rounds.
 /// </summary>
 /// <param name="report">Receives the name, goal and value of each result.</param>
 sealed class StandbyBenchmark(Options options, Action<string, Goal, double> report)

@@ -11,7 +11,9 @@ public static class ReplicationCalls
 {
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Returns a cluster as a source, with the credentials of a client that <paramref name="flags"/> has.</summary>
+    /// <summary>
+    /// Returns a cluster as a source, with the credentials of a client that <paramref name="flags"/> has.
+    /// </summary>
     /// <param name="flags">The flags with which etcdctl connects as root.</param>
     public static Source SourceOf(LoopbackCluster cluster, IEnumerable<string> flags, string tenant = "")
     {
@@ -34,7 +36,8 @@ public static class ReplicationCalls
         SourceOf(cluster.Members, cluster.Root.Flags, tenant);
 
     /// <summary>Polls the status until a condition holds. Calls that fail because of an outage are repeated.</summary>
-    /// <exception cref="TimeoutException">The condition did not hold in time. The message has the last status.</exception>
+    /// <exception cref="TimeoutException">The condition did not hold in time. The message has the last
+    /// status.</exception>
     public static async Task<ReplicationStatus> UntilAsync(
         this ReplicationServiceClient client,
         Func<ReplicationStatus, bool> condition,
