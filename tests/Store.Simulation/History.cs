@@ -134,7 +134,7 @@ sealed class History
             else if (operation.Read is not null)
                 CheckRead(operation, operation.Position!.Value.Model);
         }
-        // A failover loses writes by design, so each of the two histories is only linearizable by itself.
+        // A failover loses writes by design, so each of the two histories is only linearizable separately.
         var effective = operations.FindAll(operation => operation.Position is not null);
         foreach (var history in effective.GroupBy(operation => operation.Position!.Value.Model))
             CheckOrder(history);

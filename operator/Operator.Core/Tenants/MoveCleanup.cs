@@ -10,7 +10,7 @@ static class MoveCleanup
 {
     /// <summary>
     /// How long the source keeps the tenant after the Service has changed. It is twice the usual DNS TTL. Until then,
-    /// a client with the old address is told to reconnect, instead of being denied as an unknown user.
+    /// a client with the old address is made to reconnect, instead of being denied as an unknown user.
     /// </summary>
     static readonly TimeSpan DrainPeriod = TimeSpan.FromMinutes(1);
 

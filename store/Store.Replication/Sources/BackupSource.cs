@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Store.Agent;
+using Store.Agent.Backups;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Restore;

@@ -32,7 +32,7 @@ sealed class LeaseTable(AppliedBatch batch)
     /// </summary>
     public long LiveBytes => (long)Count * Cost;
 
-    /// <summary>A hash of all IDs and granted TTLs, which tells a standby whether its list is still current.</summary>
+    /// <summary>A hash of all IDs and granted TTLs, which shows whether a standby's list is still current.</summary>
     public ulong Digest { get; private set; } = 1;
 
     public LargeLeases LargeLeases { get; private set; } = LargeLeases.None;

@@ -106,7 +106,7 @@ public sealed class MovePlannerTests
     }
 
     [Fact]
-    public void A_target_that_cannot_lift_the_fence_is_told_to_give_up()
+    public void A_target_that_cannot_lift_the_fence_is_canceled_by_force()
     {
         var stuck = Following with
         {

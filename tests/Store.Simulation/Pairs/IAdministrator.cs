@@ -17,7 +17,7 @@ interface IAdministrator
     /// <summary>Takes one random action.</summary>
     void Act();
 
-    /// <summary>Does only what the clusters are not expected to do by themselves.</summary>
+    /// <summary>Does only what the clusters are not expected to do automatically.</summary>
     void Recover();
 
     /// <summary>Keeps requesting a switchover, as long as the condition holds.</summary>

@@ -9,7 +9,7 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Replaces the installed operator with a local process that is killed after each of its writes, and started again. The
-/// process reaches the API server through a relay, which determines the moment.
+/// process reaches the API server through a relay, which determines when it is killed.
 /// </summary>
 /// <remarks>
 /// After a write to Kubernetes, the process is killed before it gets the response. After a write to the store, it is

@@ -1,9 +1,9 @@
-using Store.Agent.Backups;
+using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Targets;
 
-namespace Store.Agent.Catalog;
+namespace Store.Agent.Backups;
 
 /// <summary>
 /// Polls the newest backups of one cluster. A poll lists that cluster's manifests and downloads only the new ones. The
