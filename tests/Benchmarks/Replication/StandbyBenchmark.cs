@@ -6,10 +6,12 @@ using static Store.Protocol.Replication.ReplicationService;
 namespace Benchmarks;
 
 /// <summary>
-/// Measures a standby's lag and its cost to the primary at half of the primary's peak write rate, and then a
-/// switchover. The cost is relative to a third cluster without a standby, which gets the same load in alternating
-/// rounds.
+/// Measures a standby's lag at half of the primary's peak write rate, its cost to the primary, and a switchover.
 /// </summary>
+/// <remarks>
+/// The cost is relative to a third cluster without a standby, and both share that rate at the same time. In alternating
+/// rounds, the standby's CPU usage would enlarge only the primary's batches, and make its writes look cheaper.
+/// </remarks>
 /// <param name="report">Receives the name, goal and value of each result.</param>
 sealed class StandbyBenchmark(Options options, Action<string, Goal, double> report)
 {
@@ -31,18 +33,19 @@ sealed class StandbyBenchmark(Options options, Action<string, Goal, double> repo
         await links.UntilFollowingAsync(1, cancellationToken);
 
         var (lag, rate) = (new Histogram(), peak / 2);
-        var (with, without) = (new List<Round>(), new List<Round>());
+        var (loaded, with, without) = (new List<Round>(), new List<Round>(), new List<Round>());
         for (var round = 0; round < 2 * options.Rounds; round++)
         {
             var loading = Task.Run(() => Load(primary, rate), cancellationToken);
             await MeasureLagAsync(primary, standby, $"/lag{round}", loading, lag, cancellationToken);
-            with.Add(await loading);
-            // The probe's writes are part of the load, so the other cluster gets them too.
-            loading = Task.Run(() => Load(alone, rate), cancellationToken);
-            await MeasureLagAsync(alone, null, $"/lag{round}", loading, lag, cancellationToken);
-            without.Add(await loading);
+            loaded.Add(await loading);
+            var both = await Task.WhenAll(
+                new[] { primary, alone }.Select(each => Task.Run(() => Load(each, rate / 2), cancellationToken))
+            );
+            with.Add(both[0]);
+            without.Add(both[1]);
         }
-        var achieved = with.Average(round => round.Load.PerSecond);
+        var achieved = loaded.Average(round => round.Load.PerSecond);
         report(
             $"standby lag p99 in ms at {achieved:N0} puts/s (peak {peak:N0})",
             Goal.AtMost(1_000),
@@ -69,7 +72,7 @@ sealed class StandbyBenchmark(Options options, Action<string, Goal, double> repo
     /// <summary>Records the time from the acknowledgment of a write until a watch on the standby receives it.</summary>
     static async Task MeasureLagAsync(
         Target primary,
-        Target? standby,
+        Target standby,
         string prefix,
         Task loading,
         Histogram lag,
@@ -79,11 +82,6 @@ sealed class StandbyBenchmark(Options options, Action<string, Goal, double> repo
         var from = (await primary.Leader.StatusAsync(cancellationToken)).Header.Revision;
         var writer = new FailingOverWriter(new(primary.Leader.Channel), new(primary.Leader.Channel), prefix);
         var writing = writer.RunAsync(loading, cancellationToken);
-        if (standby is null)
-        {
-            await writing;
-            return;
-        }
         var watcher = new FailingOverWatcher(new(standby.Leader.Channel), new(standby.Leader.Channel), writer);
         await watcher.RunAsync(from, writing, cancellationToken);
         foreach (var (_, revision, timestamp) in writer.Acknowledged)
