@@ -20,7 +20,7 @@ help:
 	  'make test-k3s     Run all tests with K3s in Docker, as the GitHub workflow does (requires root)' \
 	  'make soak         Run the randomized and load tests at full length (several hours)' \
 	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
-	  'make bench        Benchmark against etcd with TLS (11 minutes; BENCH_ARGS="--help" lists the options)' \
+	  'make bench        Benchmark against etcd with TLS (13 minutes; BENCH_ARGS="--help" lists the options)' \
 	  'make next-format  Build out/store-next/store with the next on-disk format, for the upgrade tests' \
 	  'make build        Build out/store/store and out/operator/store-operator' \
 	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
