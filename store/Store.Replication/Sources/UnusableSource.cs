@@ -3,7 +3,7 @@ using Store.Replication.Following;
 
 namespace Store.Replication.Sources;
 
-/// <summary>Stands in for a source that cannot be opened, and fails every call with the reason.</summary>
+/// <summary>Replaces a source that cannot be opened, and fails every call with the reason.</summary>
 sealed class UnusableSource(ReplicationException reason) : IChangeSource
 {
     public Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken) => throw reason;
