@@ -40,8 +40,11 @@ public sealed record StandbyStatus
     [Doc("Estimated size of the copy in bytes, while the stage is Copying.")]
     public long? TotalBytes { get; init; }
 
-    [Doc("The problem that blocks replication, such as SourceUnreachable. The ReplicationReady condition explains it.")]
+    [Doc("The problem that blocks replication, such as SourceUnreachable.")]
     public string? Problem { get; init; }
+
+    [Doc("The state of replication, with the remedy for any problem.")]
+    public string? Message { get; init; }
 
     [Doc("The last revision that a diverged cluster has in common with the new primary. Later writes were lost.")]
     public long? DivergedAfter { get; init; }

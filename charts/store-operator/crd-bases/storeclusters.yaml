@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: b1e10ac926d83c93
+    storecluster.io/schema-hash: aae1ad495776166c
 spec:
   group: storecluster.io
   names:
@@ -5782,7 +5782,10 @@ spec:
                       description: Estimated size of the copy in bytes, while the stage is Copying.
                     problem:
                       type: string
-                      description: The problem that blocks replication, such as SourceUnreachable. The ReplicationReady condition explains it.
+                      description: The problem that blocks replication, such as SourceUnreachable.
+                    message:
+                      type: string
+                      description: The state of replication, with the remedy for any problem.
                     divergedAfter:
                       type: integer
                       format: int64
@@ -5949,7 +5952,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set, and ReplicationReady if status.replication is present. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -69,8 +69,6 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)
             events.Record(cluster, AuthReasons.AuthDisabled, "authentication is disabled");
-        if (Changed(cluster, status, ConditionTypes.ReplicationReady) is { Status: not "Unknown" } replication)
-            RecordEvents(cluster, replication);
         if (
             status.Replication is { Role: StandbyStatus.Primary } promoted
             && promoted.Epoch > cluster.Status?.Replication?.Epoch

@@ -17,14 +17,14 @@ sealed class ReplicationFeature : Feature
         new("Promotion", Stage.Repair + 18, PromotionRules.Reconcile),
     ];
 
-    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
-        Diagnosis diagnosis,
-        Plan plan
-    ) => [(ConditionTypes.ReplicationReady, ReplicationReadyCondition.Evaluate(diagnosis.View))];
-
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with
         {
-            Replication = StandbyReport.Build(diagnosis.View),
+            Replication = StandbyReport.Build(diagnosis.View) is { } report
+                ? report with
+                {
+                    Message = ReplicationReadyCondition.Evaluate(diagnosis.View)?.Message,
+                }
+                : null,
         };
 }

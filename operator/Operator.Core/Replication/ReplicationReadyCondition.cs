@@ -4,8 +4,8 @@ using Operator.Core.Model;
 namespace Operator.Core.Replication;
 
 /// <summary>
-/// Computes the ReplicationReady condition. It is True on a standby that is in sync, and on a primary that can reach
-/// its source or has none.
+/// Evaluates replication for the Ready and Available conditions. The value is True on a standby that is in sync, and on
+/// a primary that can reach its source or has none.
 /// </summary>
 static class ReplicationReadyCondition
 {

@@ -24,7 +24,7 @@ public static class StandbyReport
             return before?.Stage == Pending ? null : before;
         if (view.Spec.Replication is null && state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
             return null;
-        var now = Describe(state) with { ObservedAt = before?.ObservedAt };
+        var now = Describe(state) with { ObservedAt = before?.ObservedAt, Message = before?.Message };
         if (before is null)
             return now with { ObservedAt = view.ObservedAt };
         // Each status write triggers another reconcile, so values that change constantly are throttled.

@@ -49,7 +49,7 @@ public sealed class StandbyTests
         site.ChangeLink(link => link with { Problem = new(LinkProblemKind.SourceUnreachable, "no response") });
         site.Reconcile();
         Assert.Equal(("True", Reason.MembersReady), site.Condition(ConditionTypes.Ready));
-        Assert.Equal(("False", ReplicationReasons.SourceUnreachable), site.Condition(ConditionTypes.ReplicationReady));
+        Assert.Equal("no response", site.Status.Replication!.Message);
         var failover = site.Status.Replication!.LastFailover!;
         Assert.Equal((60, time), (failover.Revision, failover.RevisionTime));
     }
