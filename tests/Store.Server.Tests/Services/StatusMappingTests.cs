@@ -46,6 +46,16 @@ public class StatusMappingTests
         StoreError.TenantsRequireAuth,
         StoreError.KeysLocked,
         StoreError.SlicesRemain,
+        StoreError.NotPrimary,
+        StoreError.StandbyCopying,
+        StoreError.ClusterFenced,
+        StoreError.LinkNotFound,
+        StoreError.LinkBusy,
+        StoreError.LinkChanged,
+        StoreError.SourceChanged,
+        StoreError.FenceRejected,
+        StoreError.InvalidBatch,
+        StoreError.RoleTenantsDisabled,
     ];
 
     [Fact]
