@@ -59,6 +59,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     readonly HashSet<IPAddress> inRotation = [];
     readonly LinkedList<ConnectionSlot> sweep = [];
     readonly TokenBucket warnings = TokenBucket.OncePer(TimeSpan.FromSeconds(30), time);
+    readonly TokenBucket closeLogLimiter = TokenBucket.ForLogLines(time);
     long openBytes;
     long accepted;
     TimeSpan paused;
@@ -170,6 +171,15 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         }
     }
 
+    internal void LogClose(ConnectionContext connection, string reason)
+    {
+        if (!closeLogLimiter.TryAcquire(out var suppressed))
+            return;
+        var remote = connection.RemoteEndPoint?.ToString() ?? "";
+        var local = connection.LocalEndPoint?.ToString() ?? "";
+        ConnectionLog.ConnectionClosed(logger, remote, local, reason, suppressed);
+    }
+
     void Dispatch()
     {
         for (
@@ -266,7 +276,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         Remove(slot);
         ConnectionMetrics.Evicted.Add();
         Warn();
-        slot.Abort();
+        slot.Abort("too many connections");
     }
 
     void Remove(ConnectionSlot slot)

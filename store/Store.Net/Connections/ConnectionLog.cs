@@ -16,4 +16,13 @@ static partial class ConnectionLog
         int maxDescriptors,
         string busiestAddress
     );
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "closed a connection")]
+    public static partial void ConnectionClosed(
+        ILogger logger,
+        string remoteAddr,
+        string localAddr,
+        string reason,
+        int suppressed
+    );
 }

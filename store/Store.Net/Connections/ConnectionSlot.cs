@@ -10,6 +10,8 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
 {
     const int IPv6NetworkBytes = 8;
 
+    bool isCloseLogged;
+
     /// <summary>
     /// The remote address. For IPv6, this is the /64 network, because a single client controls the whole prefix.
     /// </summary>
@@ -60,9 +62,26 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
     /// <summary>Releases the handshake permit. This method is idempotent.</summary>
     public void ReleaseHandshakePermit() => limit.ReleaseHandshakePermit(this);
 
-    internal void Release() => limit.Release(this);
+    /// <summary>
+    /// Logs why the member closes the connection. Only the first reason is logged, because later ones result from it.
+    /// </summary>
+    public void LogClose(string reason)
+    {
+        if (!Interlocked.Exchange(ref isCloseLogged, true))
+            limit.LogClose(connection, reason);
+    }
 
-    internal void Abort() => connection.Abort(new ConnectionAbortedException("too many connections"));
+    /// <summary>Logs the reason and closes the connection immediately.</summary>
+    public void Abort(string reason)
+    {
+        LogClose(reason);
+        connection.Abort(new ConnectionAbortedException(reason));
+    }
+
+    /// <summary>Records that the caller logs the reason for closing in a message of its own.</summary>
+    internal void MarkCloseLogged() => Volatile.Write(ref isCloseLogged, true);
+
+    internal void Release() => limit.Release(this);
 
     static IPAddress SourceOf(EndPoint? remote)
     {

@@ -57,6 +57,8 @@ public static class InitialRead
         {
             var read = await connection.Transport.Input.ReadAsync(CancellationToken.None);
             connection.Transport.Input.AdvanceTo(read.Buffer.Start);
+            if (read.IsCanceled)
+                LogTimeout(connection);
             return !read.IsCanceled && !read.Buffer.IsEmpty;
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
@@ -64,6 +66,9 @@ public static class InitialRead
             return false;
         }
     }
+
+    internal static void LogTimeout(ConnectionContext connection) =>
+        connection.Features.GetRequiredFeature<ConnectionSlot>().LogClose("the client sent no request in time");
 
     /// <summary>
     /// Waits for the complete first TLS record. Returns <c>false</c> if the connection closes or the deadline expires

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
@@ -107,7 +106,7 @@ public sealed class SharedPort(
     {
         try
         {
-            var protocol = Protocols is [var only] ? only : await PeekAsync(connection.Transport.Input);
+            var protocol = Protocols is [var only] ? only : await PeekAsync(connection);
             if (protocol is { } known && accepted[(int)known].Writer.TryWrite(connection))
                 return;
         }
@@ -120,11 +119,16 @@ public sealed class SharedPort(
     /// Detects the protocol, or returns <c>null</c> if the client disconnects or the timeout expires. No bytes are
     /// consumed from the pipe, and the next read returns immediately.
     /// </summary>
-    async Task<ClientProtocol?> PeekAsync(PipeReader input)
+    async Task<ClientProtocol?> PeekAsync(ConnectionContext connection)
     {
+        var input = connection.Transport.Input;
         await using var timeout = time.CreateTimer(
-            static reader => ((PipeReader)reader!).CancelPendingRead(),
-            input,
+            _ =>
+            {
+                InitialRead.LogTimeout(connection);
+                input.CancelPendingRead();
+            },
+            state: null,
             ProtocolDetectionTimeout,
             Timeout.InfiniteTimeSpan
         );

@@ -156,6 +156,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         }
         if (handshake.Done)
             return;
+        slot.MarkCloseLogged();
         var address = connection.RemoteEndPoint?.ToString() ?? "";
         if (handshake.Error is { } error)
         {

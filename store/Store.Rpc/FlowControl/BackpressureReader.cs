@@ -95,7 +95,11 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
         for (; AvailableSlots <= 0 && polls < MaxPolls; polls++)
             await Task.Delay(PollInterval, cancellationToken);
         if (client.Activity.PartialRequests > MaxPartialRequests)
-            throw new ConnectionAbortedException("the client has too many partially sent requests");
+        {
+            const string reason = "the client has too many partially sent requests";
+            client.LogClose(reason);
+            throw new ConnectionAbortedException(reason);
+        }
         // Reset the count after the maximum wait, because some counted requests never start, for example if Kestrel
         // rejects them.
         if (polls == MaxPolls)

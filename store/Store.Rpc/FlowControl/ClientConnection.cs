@@ -21,6 +21,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     const int IPv6PrefixBytes = 8;
 
     readonly Lock gate = new();
+    readonly ConnectionSlot? slot = connection.Features.Get<ConnectionSlot>();
     Client? peer;
     KnownToken? known;
 
@@ -48,7 +49,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     /// </summary>
     public TenantShare? Share { get; private set; } = clients.FindShare(connection.Features);
 
-    public ConnectionMemory Memory => field ??= new(clients.Memory, () => CurrentClient, connection.Abort);
+    public ConnectionMemory Memory => field ??= new(clients.Memory, () => CurrentClient, Abort);
 
     /// <summary>
     /// The client that currently owns this connection. This is the most recently authenticated tenant or user, or the
@@ -150,12 +151,25 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
             if (counted is not null)
                 return true;
         }
-        RequestClose();
+        RequestClose("the tenant has too many connections");
         return false;
     }
 
     /// <summary>Closes the connection after its running requests. The client sends new ones on another.</summary>
-    public void RequestClose() => connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+    public void RequestClose(string reason)
+    {
+        LogClose(reason);
+        connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+    }
+
+    /// <inheritdoc cref="ConnectionSlot.LogClose"/>
+    public void LogClose(string reason) => slot?.LogClose(reason);
+
+    void Abort(ConnectionAbortedException reason)
+    {
+        LogClose(reason.Message);
+        connection.Abort(reason);
+    }
 
     /// <summary>Removes the connection from its tenant.</summary>
     public void Leave()

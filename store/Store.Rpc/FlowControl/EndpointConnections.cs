@@ -38,6 +38,6 @@ public sealed class EndpointConnections
     {
         foreach (var (connection, id) in tenants)
             if (before.Find(id)?.State == TenantState.Moved && now.Find(id)?.State is null or TenantState.Deleting)
-                connection.RequestClose();
+                connection.RequestClose("the tenant has moved to another cluster");
     }
 }

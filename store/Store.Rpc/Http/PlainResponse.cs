@@ -1,7 +1,7 @@
 using System.Text;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Store.Net.Connections;
 using Store.Rpc.FlowControl;
 
 namespace Store.Rpc.Http;
@@ -35,10 +35,10 @@ public static class PlainResponse
         {
             await flow.SendTimeout.WriteAsync(http.Response.BodyWriter, body, http.RequestAborted);
         }
-        catch (SendTimeoutException)
+        catch (SendTimeoutException exception)
         {
             // Abort the whole connection, because thousands of other HTTP/2 responses may be waiting on it.
-            http.Features.Get<IConnectionLifetimeFeature>()?.Abort();
+            http.Features.Get<ConnectionSlot>()?.Abort(exception.Message);
         }
     }
 

@@ -95,7 +95,7 @@ sealed class RoleStage : RpcStage
                 || HasMoved(call)
             )
         )
-            call.Connection?.RequestClose();
+            call.Connection?.RequestClose("another cluster serves the client's requests");
     }
 
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);

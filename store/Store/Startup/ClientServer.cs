@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Net.Certificates;
+using Store.Net.Connections;
 using Store.Net.Http2;
 using Store.Net.Listeners;
 using Store.Net.Output;
@@ -200,6 +201,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                     ClientProtocol.Http2 => HttpProtocols.Http2,
                     _ => HttpProtocols.Http1AndHttp2,
                 };
+                KestrelCloseReasons.Use(listen);
                 OutputBatching.Use(listen, () =>
                 {
                     if (protocol == ClientProtocol.Tls)
