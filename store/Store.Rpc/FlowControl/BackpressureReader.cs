@@ -94,7 +94,7 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
         var polls = 0;
         for (; AvailableSlots <= 0 && polls < MaxPolls; polls++)
             await Task.Delay(PollInterval, cancellationToken);
-        if (client.Activity.PartialRequests > MaxPartialRequests)
+        if (polls == MaxPolls && client.Activity.PartialRequests > MaxPartialRequests)
         {
             const string reason = "the client has too many partially sent requests";
             client.LogClose(reason);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Store.Rpc.Wire;
 using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.FlowControl;
@@ -32,12 +33,18 @@ public sealed class ConnectionMemory(
 
     long objectBytes;
     long bufferBytes;
+
+    /// <summary>
+    /// The flow control windows of the requests that wait for memory. Their data is part of <see cref="bufferBytes"/>
+    /// once it arrives, so only the larger of the two values is charged.
+    /// </summary>
+    long windowBytes;
     long reported;
     volatile bool isClosed;
 
     public Client Client => client();
 
-    public long Bytes => Volatile.Read(ref objectBytes) + Volatile.Read(ref bufferBytes);
+    public long Bytes => Volatile.Read(ref objectBytes) + Math.Max(Volatile.Read(ref bufferBytes), Volatile.Read(ref windowBytes));
 
     public MemoryPool<byte> MemoryPool => this;
 
@@ -79,6 +86,24 @@ public sealed class ConnectionMemory(
     public void AddBuffer(long added)
     {
         Interlocked.Add(ref bufferBytes, added);
+        ReportIfChanged();
+    }
+
+    /// <summary>Charges the connection for a stream window that the client is entitled to fill.</summary>
+    /// <returns><c>false</c> if the client has already exhausted its share.</returns>
+    public bool TryAddWindow()
+    {
+        if (!TryAdd(0, MemoryUse.Request))
+            return false;
+        AddWindowBytes(GrpcFrame.SmallMessageBytes);
+        return true;
+    }
+
+    public void RemoveWindow() => AddWindowBytes(-GrpcFrame.SmallMessageBytes);
+
+    void AddWindowBytes(long added)
+    {
+        Interlocked.Add(ref windowBytes, added);
         ReportIfChanged();
     }
 

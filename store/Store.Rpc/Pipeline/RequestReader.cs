@@ -4,6 +4,7 @@ using Grpc.Core;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
+using Store.State;
 
 namespace Store.Rpc.Pipeline;
 
@@ -47,6 +48,10 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
                 }
             }
 
+            // Reserve memory first, because marking the buffer as examined lets the client send another window of data.
+            if (!read.IsCompleted && !await TryAdmitAsync(call, length ?? 0, cancellationToken))
+                return (RpcResult)StoreError.TooManyRequests;
+
             // Always mark the whole buffer as examined. If the examined position moved backward, Kestrel would deduct
             // the difference from the connection's flow control window. It would then disconnect any client that uses
             // its whole window.
@@ -57,8 +62,30 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
                     ? (RpcResult)
                         new Status(StatusCode.Internal, "the request body ended before a complete message was received")
                     : null;
-            if (call.Incoming is not { HasMemoryPermit: true })
-                await ReserveAsync(call, length ?? 0, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Waits until the rest of a message may be received. The client can fill the stream's flow control window in the
+    /// meantime, so the whole window is charged in advance. A burst of large requests therefore ends in rejections
+    /// before it can exceed the memory limit, which would close the connection.
+    /// </summary>
+    /// <returns><c>false</c> if the client cannot queue another request.</returns>
+    async ValueTask<bool> TryAdmitAsync(RpcCall call, long bytes, CancellationToken cancellationToken)
+    {
+        if (bytes <= GrpcFrame.SmallMessageBytes || call.Incoming is { HasMemoryPermit: true })
+            return true;
+        var memory = call.Connection?.Memory;
+        if (flow.Bytes.Requests.IsQueueFull(call.Client) || memory?.TryAddWindow() == false)
+            return false;
+        try
+        {
+            await ReserveAsync(call, bytes, cancellationToken);
+            return true;
+        }
+        finally
+        {
+            memory?.RemoveWindow();
         }
     }
 
@@ -96,11 +123,24 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
 
     async ValueTask ReserveAsync(RpcCall call, long bytes, CancellationToken cancellationToken)
     {
-        if (bytes > GrpcFrame.SmallMessageBytes)
-            await Incoming(call, cancellationToken)
-                .ReserveAsync(() =>
-                    call.AcquireAsync(flow.Bytes.Requests, bytes, call.Stream is null ? null : cancellationToken)
-                );
+        if (bytes <= GrpcFrame.SmallMessageBytes)
+            return;
+        await Incoming(call, cancellationToken)
+            .ReserveAsync(() =>
+                call.Stream is null
+                    ? AcquireForUnaryAsync(call, bytes)
+                    : call.AcquireAsync(flow.Bytes.Requests, bytes, cancellationToken)
+            );
+    }
+
+    /// <summary>A request does not count as partially sent while the member keeps it waiting.</summary>
+    async ValueTask<FairLimiter.Permit> AcquireForUnaryAsync(RpcCall call, long bytes)
+    {
+        call.Pending?.Dispose();
+        call.Pending = null;
+        var permit = await call.AcquireAsync(flow.Bytes.Requests, bytes);
+        call.Pending = ClientConnection.BeginPartialRequest(call.Http);
+        return permit;
     }
 
     IncomingMessage Incoming(RpcCall call, CancellationToken cancellationToken)

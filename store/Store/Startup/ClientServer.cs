@@ -160,10 +160,10 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                 : options.KeepAliveInterval + options.KeepAliveTimeout;
         limits.MaxRequestBodySize = null; // gRPC streams have no total size; messages are limited individually.
         limits.Http2.MaxStreamsPerConnection = options.MaxStreamsPerConnection;
-        // Each queued request can buffer only a limited amount of data, and each client can queue only a limited number
-        // of requests (see BackpressureReader). Use a large connection window, because queued requests would otherwise
-        // fill the window and starve the requests that have been admitted.
-        limits.Http2.InitialConnectionWindowSize = 128 << 20;
+        // Queued requests must not fill the connection window, or they would starve the admitted ones. A client can
+        // queue 4,096 requests with one stream window each, or 256 MiB (see RequestReader), and Kestrel replenishes the
+        // connection window only after half of it has been read.
+        limits.Http2.InitialConnectionWindowSize = 1 << 30;
         limits.Http2.InitialStreamWindowSize = GrpcFrame.SmallMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;

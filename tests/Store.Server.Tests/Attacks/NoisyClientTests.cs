@@ -365,7 +365,7 @@ public sealed class NoisyClientTests
     }
 
     /// <summary>A request body that sends the given bytes and then stays open.</summary>
-    sealed class UnfinishedMessage : HttpContent
+    internal sealed class UnfinishedMessage : HttpContent
     {
         readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
         readonly byte[] bytes;

@@ -1,0 +1,100 @@
+using System.Globalization;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Wire;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+/// <summary>Verifies that a client keeps its connection while the member makes its large requests wait.</summary>
+public sealed class QueuedLargeRequestTests
+{
+    const int Window = GrpcFrame.SmallMessageBytes;
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Waiting_requests_that_fit_into_the_memory_of_their_client_all_succeed() =>
+        Assert.Empty(await PutWhileBlockedAsync("256MiB", count: 170, valueBytes: 3 * Window));
+
+    [Fact]
+    public async Task Waiting_requests_that_exceed_the_memory_of_their_client_are_rejected_individually()
+    {
+        var errors = await PutWhileBlockedAsync("256MiB", count: 400, valueBytes: 3 * Window);
+        Assert.InRange(errors.Count, 1, 400 - 170);
+        Assert.Equal([StatusMapping.ToStatus(State.StoreError.TooManyRequests).Detail], errors.Distinct());
+    }
+
+    [Fact]
+    public async Task Waiting_requests_do_not_count_as_partially_sent()
+    {
+        // The connection is throttled only after the client has also exceeded its limit on concurrent requests.
+        const int Count = BackpressureReader.MaxPartialRequests + 200;
+        Assert.Empty(await PutWhileBlockedAsync("4GiB", Count, valueBytes: Window + 1, "--max-client-requests=16"));
+    }
+
+    /// <summary>
+    /// Sends puts while an unfinished request holds all memory for the client's large requests. Cancels that request
+    /// once every put is queued or has failed, and returns the errors of the puts.
+    /// </summary>
+    static async Task<List<string>> PutWhileBlockedAsync(
+        string budget,
+        int count,
+        int valueBytes,
+        params string[] flags
+    )
+    {
+        await using var store = await StoreUnderTest.StartAsync(
+            Token,
+            [$"--memory-budget={budget}", "--max-read-response-bytes=1048576", "--client-io-timeout=10m", .. flags]
+        );
+        using var channel = GrpcChannel.ForAddress(store.Url);
+        using var blocker = await StartUnfinishedRequestAsync(store);
+        var kv = new KV.KVClient(channel);
+        var value = ByteString.CopyFrom(new byte[valueBytes]);
+        var puts = Enumerable.Range(0, count).Select(key => TryPutAsync(kv, key, value)).ToList();
+        while (await QueuedAsync(store) + puts.Count(put => put.IsCompleted) < count)
+            await Task.Delay(50, Token);
+        blocker.Dispose();
+        return [.. (await Task.WhenAll(puts)).OfType<string>()];
+    }
+
+    /// <summary>Starts a put of 1 MiB and sends only a part of it, until the returned client is disposed.</summary>
+    static async Task<HttpClient> StartUnfinishedRequestAsync(StoreUnderTest store)
+    {
+        var http = TlsClientTests.Http(null);
+        // Flow control lets the client send this much only after the member has reserved memory for it.
+        var content = new NoisyClientTests.UnfinishedMessage([0, 0, 0x10, 0, 0, .. new byte[4 * Window]]);
+        _ = http.PostAsync(store.Url + "/etcdserverpb.KV/Put", content, Token);
+        await content.Started;
+        return http;
+    }
+
+    static async Task<string?> TryPutAsync(KV.KVClient kv, int key, ByteString value)
+    {
+        try
+        {
+            await kv.PutAsync(
+                new() { Key = ByteString.CopyFromUtf8($"{key}"), Value = value },
+                cancellationToken: Token
+            );
+            return null;
+        }
+        catch (RpcException exception)
+        {
+            return exception.Status.Detail;
+        }
+    }
+
+    static async Task<int> QueuedAsync(StoreUnderTest store)
+    {
+        const string Prefix = "storecluster_requests_queued_total ";
+        using var http = new HttpClient();
+        var lines = (await http.GetStringAsync(store.Url + "/metrics", Token)).Split('\n');
+        var sample = lines.Single(line => line.StartsWith(Prefix, StringComparison.Ordinal));
+        return int.Parse(sample[Prefix.Length..], CultureInfo.InvariantCulture);
+    }
+}
