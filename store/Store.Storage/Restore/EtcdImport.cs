@@ -59,8 +59,31 @@ static class EtcdImport
         // A separate WAL directory can still contain the WAL of an earlier restore.
         var inside = Path.Combine(DataDirectory.MemberDirectoryOf(path), "wal");
         var log = RestoredEtcdLog.Read(Directory.Exists(inside) ? inside : walDirectory ?? inside);
-        // etcd may have run with a copy of this WAL, in which case its database has applied later entries.
-        return log is not null && AppliedIndex(path) <= log.LastIndex ? log : null;
+        // etcd may have run with a copy of this WAL. Its database then has later entries, unless etcd was killed before
+        // its next periodic commit. In that case, only the copy contains the writes that etcd has acknowledged.
+        return log is not null && AppliedIndex(path) <= log.LastIndex && !WasUsedSince(walDirectory, inside)
+            ? log
+            : null;
+    }
+
+    /// <summary>Returns whether etcd has written to a separate WAL directory after the restore wrote its own.</summary>
+    static bool WasUsedSince(string? walDirectory, string restored)
+    {
+        if (
+            !Directory.Exists(walDirectory)
+            || !Directory.Exists(restored)
+            || RestoredEtcdLog.Read(walDirectory) is not null
+        )
+            return false;
+        return LastWrite(walDirectory) >= LastWrite(restored);
+
+        static DateTime LastWrite(string directory) =>
+            Directory
+                .EnumerateFiles(directory, "*.wal")
+                .Where(WalFiles.IsEtcdFile)
+                .Select(File.GetLastWriteTimeUtc)
+                .DefaultIfEmpty()
+                .Max();
     }
 
     static ulong AppliedIndex(string path)
