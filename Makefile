@@ -5,20 +5,21 @@ CONFIGURATION ?= Release
 export DOTNET_NOLOGO = 1
 export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 
-# Analyzers are slower than the compiler, so they run only once, when `make test` builds the whole solution.
+# Analyzers are slower than the compiler, so they run only once, when `make test-all` builds the whole solution.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down demo-tenants bench images release crds pictures format
+.PHONY: help sdk build plugin next-format test test-all test-prerequisites soak fuzz demo demo-down demo-tenants bench images release crds pictures format
 
 help:
 	@printf '%s\n' \
 	  'make demo         Run the demo on the current Kubernetes context, or with three local members' \
 	  'make demo-down    Stop the demo and delete its data' \
 	  'make demo-tenants Show tenant isolation, quotas and restore on three temporary local members' \
-	  'make test         Run the short test suite (about 10 minutes)' \
-	  'make test-all     Run all tests, including end-to-end and etcd comparison tests (about 30 minutes)' \
-	  'make test-k3s     Run all tests with K3s in Docker, as the GitHub workflow does (requires root)' \
-	  'make soak         Run the randomized and load tests at full length (several hours)' \
+	  'make test         Run the tests that need only the SDK (tier 1)' \
+	  'make test-all     Also run the tests with etcd, S3 and Kubernetes (tier 2; requires Debian and root)' \
+	  'make soak         Run the long tests (tier 3): one shard with SHARD=name, or all of them' \
+	  'make test-prerequisites  Install the programs that tiers 2 and 3 need' \
+	  'make test-k3s     Run the demo on K3s in Docker (requires root)' \
 	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
 	  'make bench        Benchmark against etcd with TLS (13 minutes; BENCH_ARGS="--help" lists the options)' \
 	  'make next-format  Build out/store-next/store with the next on-disk format, for the upgrade tests' \
@@ -49,42 +50,19 @@ plugin: sdk
 next-format:
 	dotnet build store/Store -c $(CONFIGURATION) -p:NextFormat=true -p:RunAnalyzers=false -v q --nologo --artifacts-path out/next-format -o out/store-next
 
+# tests/README.md describes the three tiers. ARGS contains options for the suites, such as filters.
 test: sdk
-	@.ci/test
+	dotnet build Operator.sln -c $(CONFIGURATION) -p:RunAnalyzers=false -v q --nologo
+	dotnet test --solution Operator.sln -c $(CONFIGURATION) --no-build --max-parallel-test-modules 2 --results-directory out/test/1 $(ARGS)
 
-test-all: export LENGTH = all
-test-all: test
+test-all: sdk
+	@.ci/test 2 $(ARGS)
 
-# tests/README.md documents these variables and the values that `make test-all` uses.
-soak: export SIMULATION_SEEDS ?= 10000
-soak: export PAIR_SEEDS ?= 1000
-soak: export STORE_RAFT_SEEDS ?= 4000
-soak: export WATCH_SEEDS ?= 3000
-soak: export BACKUP_SEEDS ?= 100
-soak: export DIFFERENTIAL_REQUESTS ?= 100000
-soak: export FAULT_SECONDS ?= 600
-soak: export SNAPSHOT_KILLS ?= 20
-soak: export BIT_FLIPS ?= 200
-soak: export SNAPSHOT_FAULT_CYCLES ?= 10
-soak: export RANGE_MEMORY_MIB ?= 1024
-soak: export MEMORY_SECONDS ?= 1800
-soak: export SALVAGE_SEEDS ?= 3000
-soak: export FUZZ_CASES ?= 2000
-soak: export CONNECTION_BURST ?= 8000
-soak: export TLS_ROTATIONS ?= 30
-soak: export CRASH_STRIDE ?= 1
-soak: export STALE_VIEW_SEEDS ?= 20
-soak: export DRIFT_STRIDE ?= 1
-soak: export FLEET ?= 200
-soak: export FLEET_REST_SECONDS ?= 600
-soak: export SPEC_WALKS ?= 50
-soak: export APPLY_WALKS ?= 100
-soak: export RESTORE_WALKS ?= 50
-soak: export HOSTILE_SECONDS ?= 60
-soak: export KUBEADM_HOSTS ?= 3
-soak: export EXPLICIT ?= on
-soak: export SUITE_MINUTES ?= 600
-soak: test-all fuzz
+soak: sdk
+	@.ci/test $(or $(SHARD),all) $(ARGS)
+
+test-prerequisites:
+	@tests/environments/install
 
 fuzz: sdk
 	dotnet build tests/Store.Fuzz -c Release -p:RunAnalyzers=false -v q --nologo
@@ -103,7 +81,7 @@ demo-tenants:
 	@.ci/demo tenants
 
 bench: build
-	dotnet run --project tests/Benchmarks -c $(CONFIGURATION) -- $(BENCH_ARGS)
+	STORE_BIN=$(CURDIR)/out/store/store dotnet run --project tests/Benchmarks -c $(CONFIGURATION) -- $(BENCH_ARGS)
 
 images:
 	@.ci/images

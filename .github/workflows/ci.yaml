@@ -26,19 +26,32 @@ jobs:
 
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
+    # The tests install Debian packages, mount file systems and start Kubernetes in namespaces.
+    container:
+      image: debian:trixie
+      options: --privileged --init --cgroupns=host --volume /var/tmp
+    steps:
+      - run: apt-get update && apt-get install -y bzip2 ca-certificates curl git libicu76 make
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: ./.github/actions/tools
+      - run: make test-all
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results
+          path: out/test
+          retention-days: 14
+
+  k3s:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
-      # The tests install packages, mount file systems and create network namespaces.
       - run: sudo --preserve-env env "PATH=$PATH" HOME=/root make test-k3s
-      - if: failure()
-        uses: actions/upload-artifact@v4
-        with:
-          name: test-logs
-          path: |
-            out/test/*.log
-            out/test/*.xml
-          retention-days: 14

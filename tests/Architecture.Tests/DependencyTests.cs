@@ -30,12 +30,12 @@ public sealed class DependencyTests
         ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],
         ["Operator.Cli"] = ["Operator.Core", "Store.Tls"],
-        ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication"],
-        ["Store.Fuzz"] = ["Store"],
+        ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication", "Testing"],
+        ["Store.Fuzz"] = ["Store", "Testing"],
     };
 
     public static TheoryData<string> ProductProjects =>
-        [.. Repository.Projects.Values.Where(project => !project.IsTest).Select(project => project.Name)];
+        [.. Project.All.Values.Where(project => !project.IsTest).Select(project => project.Name)];
 
     [Theory]
     [MemberData(nameof(ProductProjects))]
@@ -45,7 +45,7 @@ public sealed class DependencyTests
             Allowed.ContainsKey(name),
             $"{name} is not in the Allowed table; add it with the projects that it may reference"
         );
-        Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
+        Assert.Empty(Project.All[name].References.Except(Allowed[name]));
     }
 
     /// <summary>A linked source file would bypass the table of allowed references.</summary>
@@ -53,7 +53,7 @@ public sealed class DependencyTests
     public void Product_projects_share_no_source_file_except_the_exit_codes() =>
         Assert.Equal(
             ["Operator.Core: ../../store/Store.Protocol/ExitCode.cs"],
-            from project in Repository.Projects.Values
+            from project in Project.All.Values
             where !project.IsTest
             from link in System.Xml.Linq.XDocument.Load(project.Path).Descendants("Compile")
             where link.Attribute("Include") is not null
@@ -64,28 +64,28 @@ public sealed class DependencyTests
     [InlineData("Store.Simulation")]
     [InlineData("Store.Fuzz")]
     public void A_test_tool_references_only_the_projects_that_it_tests(string name) =>
-        Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
+        Assert.Empty(Project.All[name].References.Except(Allowed[name]));
 
     [Theory]
     [InlineData("Store.Raft")]
     [InlineData("Store.State")]
     public void The_compiler_enforces_determinism_in_the_core_projects(string name) =>
-        Assert.True(Repository.Projects[name].IsDeterministicCore);
+        Assert.True(Project.All[name].IsDeterministicCore);
 
     [Fact]
-    public void The_Raft_core_has_no_package_references() => Assert.Empty(Repository.Projects["Store.Raft"].Packages);
+    public void The_Raft_core_has_no_package_references() => Assert.Empty(Project.All["Store.Raft"].Packages);
 
     [Fact]
     public void The_operator_core_references_only_the_allowed_packages()
     {
         string[] allowedPackages = ["KubernetesClient", "Cronos", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
-        Assert.Empty(Repository.Projects["Operator.Core"].Packages.Except(allowedPackages));
+        Assert.Empty(Project.All["Operator.Core"].Packages.Except(allowedPackages));
     }
 
     [Fact]
     public void Package_versions_are_managed_centrally()
     {
-        var elsewhere = Repository.Projects.Values.Where(project =>
+        var elsewhere = Project.All.Values.Where(project =>
             File.ReadAllText(project.Path).Contains("Version=\"", StringComparison.Ordinal)
         );
         Assert.Empty(elsewhere.Select(project => project.Name));
@@ -95,8 +95,6 @@ public sealed class DependencyTests
     public void Every_project_is_in_the_solution()
     {
         var solution = File.ReadAllText(Path.Combine(Repository.Root, "Operator.sln"));
-        Assert.Empty(
-            Repository.Projects.Keys.Where(name => !solution.Contains($"{name}.csproj", StringComparison.Ordinal))
-        );
+        Assert.Empty(Project.All.Keys.Where(name => !solution.Contains($"{name}.csproj", StringComparison.Ordinal)));
     }
 }

@@ -14,15 +14,17 @@ public sealed partial class DirectoryTests
     static readonly string[] SingleNamespace = ["Store.Raft", "Store.State", "Store.Storage", "Store.Protocol"];
 
     public static TheoryData<string> ProjectsWithNamespaces =>
-        [.. Repository.Projects.Values.Where(HasNamespacePerDirectory).Select(project => project.Name)];
+        [.. Project.All.Values.Where(HasNamespacePerDirectory).Select(project => project.Name)];
 
     [Fact]
     public void The_namespace_of_every_file_matches_its_directory() =>
         Assert.Empty(
-            from project in Repository.Projects.Values
+            from project in Project.All.Values
             from file in project.SourceFiles
             let declared = NamespaceDeclaration().Match(File.ReadAllText(file))
-            where declared.Success && declared.Groups[1].Value != NamespaceOf(project, file)
+            // Every suite imports the test library, so its parts for only some suites have namespaces of their own.
+            where
+                project.Name != "Testing" && declared.Success && declared.Groups[1].Value != NamespaceOf(project, file)
             select $"{Repository.Relative(file)}: expected namespace {NamespaceOf(project, file)}"
         );
 
@@ -30,7 +32,7 @@ public sealed partial class DirectoryTests
     [MemberData(nameof(ProjectsWithNamespaces))]
     public void The_directories_of_a_project_have_no_circular_dependencies(string name)
     {
-        var project = Repository.Projects[name];
+        var project = Project.All[name];
         var directories = project
             .SourceFiles.Select(file => NamespaceOf(project, file))
             .ToHashSet(StringComparer.Ordinal);

@@ -1,5 +1,3 @@
-using LocalCluster;
-
 namespace Benchmarks;
 
 /// <summary>A server that is measured: etcd, the store, or another build of the store.</summary>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using LocalCluster;
 
 namespace Benchmarks;
 
@@ -13,7 +12,7 @@ sealed record Options
         Options:
           --quick               Run one short round of each workload (about 3 minutes).
           --only A,B            Workloads to run: start, put, cas, get, range, watch, memory, idle, burst, standby,
-                                move (default: all). The workload idle requires ../shared/kube. The last two measure
+                                move (default: all). The workload idle requires root. The last two measure
                                 replication between clusters, which etcd does not have.
           --move-megabytes N    Size of the tenant that the workload move moves (default: 500, or 50 with --quick).
           --members N,M         Cluster sizes (default: 3).
@@ -49,7 +48,7 @@ sealed record Options
                                 Like --large-commands, but with N keys.
           --revisions N         Like --pauses, but with N revisions and without --large-commands.
           --kubernetes          Measure the latency of a real kube-apiserver, and the CPU time and memory of its
-                                three members (about 3 minutes). Requires ../shared/kube.
+                                three members (about 3 minutes). Requires root.
           --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
           --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).
@@ -57,8 +56,8 @@ sealed record Options
                                 50 minutes and 40 GB of disk space).
 
         Environment:
-          STORE_BIN             Path of the store binary (default: out/store/store).
-          ETCD_BIN              Path of the etcd 3.5 binary (default: the path that .ci/etcd prints).
+          STORE_BIN             Path of the store binary (`make bench` builds out/store/store).
+          ETCD_BIN              Path of the etcd 3.5 binary (default: Debian's, downloaded to out/etcd).
         """;
 
     static readonly string[] KnownWorkloads =
@@ -139,7 +138,7 @@ sealed record Options
 
     /// <summary>The path of a store binary to compare with, or <c>null</c>.</summary>
     public string? Baseline { get; init; }
-    public string DirectoryPath { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
+    public string DirectoryPath { get; init; } = Path.Combine(Repository.Root, "out/bench");
 
     /// <summary>Parses the command line.</summary>
     /// <exception cref="FormatException">An option is unknown or invalid.</exception>

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Benchmarks;
-using LocalCluster;
 
 if (args is ["attack", var port, var seconds, .. var kinds])
 {
@@ -77,7 +76,7 @@ catch (Exception e)
 {
     // Print the partial results if a program is missing, a server exited or stalled, or the user pressed Ctrl-C.
     Console.WriteLine(Tables.Render(results));
-    Console.Error.WriteLine(e is MissingProgramException missing ? missing.Reason : e.Message);
+    Console.Error.WriteLine(e.Message);
     return 1;
 }
 return 0;

@@ -1,6 +1,5 @@
 using System.Net;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

@@ -1,5 +1,7 @@
 using Xunit.Sdk;
 using Xunit.v3;
 
+[assembly: Tier2]
+
 // Each test runs its own servers, so parallel tests would only compete for CPU.
 [assembly: Parallelization(Mode = ParallelMode.None)]

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -39,7 +38,7 @@ public sealed class LoopbackDemoTests
         {
             var down = await RunAsync("demo-down");
             Assert.True(down.ExitCode == 0, down.ToString());
-            Assert.False(Directory.Exists(Path.Combine(Binaries.RepositoryRoot, DirectoryPath)));
+            Assert.False(Directory.Exists(Path.Combine(Repository.Root, DirectoryPath)));
         }
 
         Task<ShellResult> RunAsync(string target) =>
@@ -63,7 +62,7 @@ public sealed class LoopbackDemoTests
             cancellationToken: TestContext.Current.CancellationToken
         );
         Assert.Contains("Deleted tenant blog", demo.Succeeded().Output, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Path.Combine(Binaries.RepositoryRoot, DirectoryPath + "-tenants")));
+        Assert.False(Directory.Exists(Path.Combine(Repository.Root, DirectoryPath + "-tenants")));
     }
 
     /// <summary>
@@ -81,7 +80,7 @@ public sealed class LoopbackDemoTests
     {
         var stop = TestContext.Current.CancellationToken;
         const string demo = "out/demo-cleared";
-        var marker = Path.Combine(Binaries.RepositoryRoot, $"{demo}.kubernetes");
+        var marker = Path.Combine(Repository.Root, $"{demo}.kubernetes");
         if (markerContent is not null)
             await File.WriteAllTextAsync(marker, markerContent, stop);
         var programs = Directory.CreateTempSubdirectory("kubectl-");

@@ -18,7 +18,7 @@ catch (Exception failure)
 {
     await Console.Error.WriteLineAsync(
         $"cannot start K3s: {failure.Message}\nIt requires root and a local Docker daemon that can run"
-            + $" {K3sKubernetes.Image} as a privileged container. Otherwise, set KUBECONFIG and run `make test-all`."
+            + $" {K3sKubernetes.Image} as a privileged container."
     );
     return 1;
 }

@@ -7,7 +7,6 @@ using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
 using Store.State;
-using Store.State.Tests;
 using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Tests;

@@ -6,7 +6,7 @@ namespace Store.Simulation.Tests;
 /// Verifies that the simulator's checks are effective: each injected bug must be detected within a bounded number of
 /// seeds.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class BugTests
 {
     const int MaxSeeds = 600;
@@ -23,7 +23,8 @@ public sealed class BugTests
     public static IEnumerable<TheoryDataRow<Bug>> Bugs =>
         Enum.GetValues<Bug>()
             .Where(bug => bug != Bug.None)
-            .Select(bug => new TheoryDataRow<Bug>(bug) { Explicit = Rare.Contains(bug) });
+            .Select(bug => new TheoryDataRow<Bug>(bug))
+            .Select(row => Rare.Contains(row.Data) ? row.With(new SoakAttribute(Shard.Simulation)) : row);
 
     [Theory]
     [MemberData(nameof(Bugs))]

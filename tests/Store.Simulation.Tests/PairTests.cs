@@ -2,28 +2,23 @@ using Xunit;
 
 namespace Store.Simulation.Tests;
 
-/// <summary>
-/// Simulates replication between two clusters. PAIR_SEEDS sets the number of seeds for each scenario, and
-/// SIMULATION_FIRST_SEED sets the first seed.
-/// </summary>
+/// <summary>Simulates replication between two clusters.</summary>
 public sealed class PairTests
 {
-    static readonly int First = SeedTests.GetEnvironmentInt("SIMULATION_FIRST_SEED", 1);
-    static readonly int Count = SeedTests.GetEnvironmentInt("PAIR_SEEDS", 4);
-
     [Theory]
     [InlineData(PairScenario.Switchover)]
     [InlineData(PairScenario.Failover)]
     [InlineData(PairScenario.Move)]
+    [AlsoInSoak(Shard.ReplicationSimulation)]
     public void Two_clusters_maintain_all_guarantees_under_faults(PairScenario scenario) =>
-        Parallel.For(First, First + Count, seed => World.Run(
+        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150), seed => World.Run(
                 new()
                 {
                     Seed = seed,
                     Pair = scenario,
                     // The divisors are independent of the other choices that are derived from the seed.
                     Slices = seed % 11 % 2 == 1,
-                    Tenants = scenario == PairScenario.Switchover && seed % 17 % 3 == 2,
+                    Tenants = scenario != PairScenario.Move && seed % 17 % 3 == 2,
                 }
             ));
 
@@ -43,7 +38,7 @@ public sealed class PairTests
     [Fact]
     public void The_simulation_is_deterministic_for_a_given_seed()
     {
-        var options = new SimulationOptions { Seed = First, Pair = PairScenario.Failover };
+        var options = new SimulationOptions { Seed = Seeds.One(), Pair = PairScenario.Failover };
         Assert.Equal(World.Run(options), World.Run(options));
     }
 }

@@ -1,28 +1,24 @@
-using System.Collections.Concurrent;
 using Xunit;
 
 namespace Store.Simulation.Tests;
 
-/// <summary>
-/// Simulates whole clusters under all fault types for a range of seeds. SIMULATION_SEEDS sets the number of seeds, and
-/// SIMULATION_FIRST_SEED sets the first seed.
-/// </summary>
+/// <summary>Simulates whole clusters under all fault types for a range of seeds.</summary>
 public sealed class SeedTests
 {
-    static readonly int First = GetEnvironmentInt("SIMULATION_FIRST_SEED", 1);
-    static readonly int Count = GetEnvironmentInt("SIMULATION_SEEDS", 200);
-
     [Fact]
+    [AlsoInSoak(Shard.Simulation)]
     public void A_three_member_cluster_maintains_all_guarantees_under_faults() =>
-        AssertSeedsPass(First, Count * 7 / 10, members: 3);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 50, soakCount: 1_200), members: 3);
 
     [Fact]
+    [AlsoInSoak(Shard.Simulation)]
     public void A_five_member_cluster_maintains_all_guarantees_under_faults() =>
-        AssertSeedsPass(First + 1_000_000, Count * 3 / 10, members: 5);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 20, soakCount: 400), members: 5);
 
     [Fact]
+    [AlsoInSoak(Shard.Simulation)]
     public void A_cluster_with_tenants_maintains_all_guarantees_under_faults() =>
-        AssertSeedsPass(First + 2_000_000, Count / 8, members: 3, tenants: true);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 15, soakCount: 300), members: 3, tenants: true);
 
     [Fact]
     public void The_simulation_exercises_every_stage_of_a_tenant()
@@ -70,14 +66,14 @@ public sealed class SeedTests
     [Fact]
     public void The_simulation_is_deterministic_for_a_given_seed()
     {
-        var options = new SimulationOptions { Seed = First, Slices = true };
+        var options = new SimulationOptions { Seed = Seeds.One(), Slices = true };
         Assert.Equal(World.Run(options), World.Run(options));
     }
 
     [Fact]
     public void The_simulation_injects_faults_and_makes_progress()
     {
-        var reports = Enumerable.Range(First, 20).Select(seed => World.Run(new() { Seed = seed })).ToList();
+        var reports = Enumerable.Range(1, 20).Select(seed => World.Run(new() { Seed = seed })).ToList();
         Assert.True(reports.Sum(report => report.Crashes) > 20);
         Assert.True(reports.Sum(report => report.Elections) > 40);
         Assert.True(reports.Sum(report => report.Snapshots) > 5);
@@ -87,34 +83,15 @@ public sealed class SeedTests
         Assert.True(reports.Sum(report => report.Events) > 500);
     }
 
-    static void AssertSeedsPass(int from, int seeds, int members, bool tenants = false)
-    {
-        var failures = new ConcurrentBag<string>();
-        Parallel.For(from, from + seeds, (seed, loop) =>
-        {
-            try
-            {
-                World.Run(
-                    new()
-                    {
-                        Seed = seed,
-                        Members = members,
-                        Tenants = tenants,
-                        // The divisor is independent of the other choices that are derived from the seed.
-                        Slices = seed % 11 < 3,
-                    }
-                );
-            }
-            catch (SimulationFailureException failure)
-            {
-                failures.Add(failure.Message);
-                if (failures.Count >= 5)
-                    loop.Stop();
-            }
-        });
-        Assert.True(failures.IsEmpty, string.Join('\n', failures));
-    }
-
-    internal static int GetEnvironmentInt(string name, int defaultValue) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), out var number) ? number : defaultValue;
+    static void Simulate(IReadOnlyList<int> seeds, int members, bool tenants = false) =>
+        Seeds.Run(seeds, seed => World.Run(
+                new()
+                {
+                    Seed = seed,
+                    Members = members,
+                    Tenants = tenants,
+                    // The divisor is independent of the other choices that are derived from the seed.
+                    Slices = seed % 11 < 3,
+                }
+            ));
 }

@@ -174,7 +174,7 @@ sealed class History
         }
     }
 
-    static void CheckRead(Operation operation, ModelStore model)
+    static void CheckRead(Operation operation, ClusterModel model)
     {
         var (range, read) = (operation.Range!, operation.Read!);
         var expected = model

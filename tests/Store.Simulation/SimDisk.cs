@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Simulation;
 

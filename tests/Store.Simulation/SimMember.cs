@@ -2,7 +2,6 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Simulation;
 
@@ -53,7 +52,7 @@ sealed class SimMember(World world, NodeId id)
     public int Rollbacks { get; private set; }
 
     /// <summary>The model that describes this member's keys.</summary>
-    public ModelStore Model => world.Committed.PositionOf(Replica.State.Applied).Model;
+    public ClusterModel Model => world.Committed.PositionOf(Replica.State.Applied).Model;
 
     public bool IsUp => replica is not null;
 

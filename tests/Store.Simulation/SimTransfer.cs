@@ -1,6 +1,5 @@
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Simulation;
 

@@ -23,7 +23,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
     readonly List<(long From, long To)> gaps = [];
 
     /// <summary>The history that the received events belong to. Only a failover starts another one.</summary>
-    ModelStore model = world.Committed.Model;
+    ClusterModel model = world.Committed.Model;
 
     /// <summary>The events that were received from earlier histories since the watch was last canceled.</summary>
     readonly List<WatchEvent> unlisted = [];
@@ -76,7 +76,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
     /// Continues in the history of another member. If that history lacks events that were received, the watch must be
     /// canceled before it gets any other event.
     /// </summary>
-    void Enter(ModelStore entered)
+    void Enter(ClusterModel entered)
     {
         if (entered == model)
             return;
@@ -107,7 +107,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
 
         World World => watcher.world;
 
-        public ModelStore Model => member.Model;
+        public ClusterModel Model => member.Model;
 
         public bool WasRolledBack => member.Rollbacks != rollbacks;
 

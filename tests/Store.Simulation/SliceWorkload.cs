@@ -17,7 +17,7 @@ sealed class SliceWorkload(World world, string user, ByteString prefix, List<lon
 
     Random Random => world.Random;
 
-    ModelStore Model => world.Committed.Model;
+    ClusterModel Model => world.Committed.Model;
 
     bool IsRoot => user.Length == 0;
 

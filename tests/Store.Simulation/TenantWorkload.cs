@@ -61,7 +61,7 @@ sealed class TenantWorkload(World world, int number)
 
     Random Random => world.Random;
 
-    ModelStore Model => world.Committed.Model;
+    ClusterModel Model => world.Committed.Model;
 
     /// <summary>Gives a command credentials that never expire. A command without a user is sent by root.</summary>
     public static void Authenticate(Command command) =>

@@ -44,7 +44,8 @@ public sealed class ConnectionMemory(
 
     public Client Client => client();
 
-    public long Bytes => Volatile.Read(ref objectBytes) + Math.Max(Volatile.Read(ref bufferBytes), Volatile.Read(ref windowBytes));
+    public long Bytes =>
+        Volatile.Read(ref objectBytes) + Math.Max(Volatile.Read(ref bufferBytes), Volatile.Read(ref windowBytes));
 
     public MemoryPool<byte> MemoryPool => this;
 

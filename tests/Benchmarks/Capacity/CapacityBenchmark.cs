@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

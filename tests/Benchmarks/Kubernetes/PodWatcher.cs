@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using static Benchmarks.ProtobufReader;
+using static Testing.Load.ProtobufReader;
 
 namespace Benchmarks;
 

@@ -4,7 +4,6 @@ using System.Net;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using LocalCluster;
 
 namespace Benchmarks;
 

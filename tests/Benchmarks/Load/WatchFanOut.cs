@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using LocalCluster;
 
 namespace Benchmarks;
 
@@ -109,9 +108,9 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
         create.Bytes(1, Key);
         var message = new ProtobufWriter(request.AsSpan(512));
         message.Bytes(1, request.AsSpan(1024, create.Length));
-        var framed = new byte[Grpc.PrefixSize + message.Length];
-        Grpc.WritePrefix(framed, message.Length);
-        request.AsSpan(512, message.Length).CopyTo(framed.AsSpan(Grpc.PrefixSize));
+        var framed = new byte[GrpcFraming.PrefixSize + message.Length];
+        GrpcFraming.WritePrefix(framed, message.Length);
+        request.AsSpan(512, message.Length).CopyTo(framed.AsSpan(GrpcFraming.PrefixSize));
         connections[connection]
             .TryOpen(connection, [.. Enumerable.Repeat(framed, count).SelectMany(bytes => bytes)], endStream: false);
         connections[connection].Flush();
@@ -119,12 +118,18 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
 
     void Put(Writer writer)
     {
-        var message = new ProtobufWriter(request.AsSpan(Grpc.PrefixSize));
+        var message = new ProtobufWriter(request.AsSpan(GrpcFraming.PrefixSize));
         message.Bytes(1, Key);
         message.Bytes(2, value);
-        Grpc.WritePrefix(request, message.Length);
+        GrpcFraming.WritePrefix(request, message.Length);
         (writer.Outstanding, writer.StartedAt) = (true, Stopwatch.GetTimestamp());
-        if (!writerConnection.TryOpen(writer.Tag, request.AsSpan(0, Grpc.PrefixSize + message.Length), endStream: true))
+        if (
+            !writerConnection.TryOpen(
+                writer.Tag,
+                request.AsSpan(0, GrpcFraming.PrefixSize + message.Length),
+                endStream: true
+            )
+        )
             throw new IOException("The server's flow control window is too small for 16 small puts.");
         writerConnection.Flush();
     }

@@ -28,8 +28,8 @@ sealed class EventCounter : IStreamHandler, IDisposable
         {
             CreateRequest = new() { Key = key, RangeEnd = rangeEnd },
         };
-        byte[] body = [.. new byte[Grpc.PrefixSize], .. request.ToByteArray()];
-        Grpc.WritePrefix(body, body.Length - Grpc.PrefixSize);
+        byte[] body = [.. new byte[GrpcFraming.PrefixSize], .. request.ToByteArray()];
+        GrpcFraming.WritePrefix(body, body.Length - GrpcFraming.PrefixSize);
         connection.TryOpen(0, body, endStream: false);
         PollUntil(() => created, CancellationToken.None);
     }

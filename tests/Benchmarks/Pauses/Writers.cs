@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LocalCluster;
 using static Benchmarks.WorkloadBenchmark;
 using static Store.Protocol.Replication.ReplicationService;
 

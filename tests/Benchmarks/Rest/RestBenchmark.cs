@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LocalCluster;
 using static Benchmarks.WorkloadBenchmark;
 
 namespace Benchmarks;
@@ -49,8 +48,8 @@ sealed class RestBenchmark(Options options, int size) : IAsyncDisposable
     {
         if (options.Workloads.Contains("idle"))
         {
-            if (Binaries.KubeScripts is null)
-                Log($"The workload idle is skipped, because it {DedicatedKubernetes.Requirement}.");
+            if (!Environment.IsPrivilegedProcess)
+                Log("The workload idle is skipped, because starting Kubernetes requires root.");
             else
                 planes.AddRange(options.Contenders.Select(contender => new RealControlPlane(contender, size, options)));
         }

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;

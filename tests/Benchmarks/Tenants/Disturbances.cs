@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Tenants;
 
 namespace Benchmarks;

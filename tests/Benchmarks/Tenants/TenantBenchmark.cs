@@ -1,5 +1,4 @@
 using System.Text;
-using LocalCluster;
 using static Benchmarks.WorkloadBenchmark;
 
 namespace Benchmarks;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 using Xunit;

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;

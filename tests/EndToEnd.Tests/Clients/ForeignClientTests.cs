@@ -2,7 +2,6 @@ using dotnet_etcd;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -21,7 +20,7 @@ public sealed class ForeignClientTests
     [InlineData(Product.Store)]
     public async Task The_Microsoft_etcd3_client_for_Node_works_unmodified(Product product)
     {
-        var directory = await NodeProgram.InstallAsync("Clients/etcd3", Token);
+        var directory = await NodeProgram.InstallAsync("EndToEnd.Tests/Clients/etcd3", Token);
         await using var cluster = await LoopbackCluster.StartAsync(product, 1, Token);
         var result = await Shell.RunAsync(
             "node",

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using dotnet_etcd;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -39,7 +38,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
         try
         {
-            var node = await NodeProgram.InstallAsync("Clients/etcd3", Token);
+            var node = await NodeProgram.InstallAsync("EndToEnd.Tests/Clients/etcd3", Token);
             Start(
                 "etcd3 for Node",
                 "node",
@@ -50,7 +49,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
                 "python3-etcd3",
                 "/usr/bin/python3",
                 [
-                    Path.Combine(Binaries.RepositoryRoot, "tests/EndToEnd.Tests/Clients/writer.py"),
+                    Path.Combine(Repository.Root, "tests/EndToEnd.Tests/Clients/writer.py"),
                     "python3-etcd3/",
                     .. follower.Endpoint.Split(':'),
                 ]
@@ -61,12 +60,12 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
                 WriteWithEtcdctlAsync("3.5", all, stop.Token),
                 WriteWithDotnetEtcdAsync(cluster, stop.Token),
             ];
-            await WaitForProgressAsync(cluster);
+            await WaitForProgressAsync();
             leader.Kill();
-            await WaitForProgressAsync(cluster);
+            await WaitForProgressAsync();
             leader.Start();
             await leader.WaitUntilReadyAsync(Token);
-            await WaitForProgressAsync(cluster);
+            await WaitForProgressAsync();
             await stop.CancelAsync();
             await Task.WhenAll(writing);
             await AssertNoWriteLostAsync(leader);
@@ -150,20 +149,14 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
         }
     }
 
-    async Task WaitForProgressAsync(LoopbackCluster cluster)
+    async Task WaitForProgressAsync()
     {
         var clock = Stopwatch.StartNew();
         var before = writtenKeys.ToDictionary(pair => pair.Key, pair => pair.Value.Count, StringComparer.Ordinal);
-        while (
-            writtenKeys.FirstOrDefault(pair => pair.Value.Count < before[pair.Key] + KeysPerPhase) is { Key: { } late }
-        )
-        {
-            Assert.True(
-                clock.Elapsed < TimeSpan.FromMinutes(1),
-                $"{late} wrote only {writtenKeys[late].Count - before[late]} keys in one minute\n{cluster.Logs()}"
-            );
-            await Task.Delay(50, Token);
-        }
+        await Wait.UntilAsync(
+            () => writtenKeys.All(pair => pair.Value.Count >= before[pair.Key] + KeysPerPhase),
+            TimeSpan.FromMinutes(1)
+        );
         output.WriteLine($"every client wrote {KeysPerPhase} keys within {clock.Elapsed.TotalSeconds:0.0} s");
     }
 
@@ -189,9 +182,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
             if (WatchingClients.Contains(name))
                 expectedEvents.UnionWith(keys);
         }
-        var clock = Stopwatch.StartNew();
-        while (expectedEvents.Except(watchedKeys).Any() && clock.Elapsed < TimeSpan.FromSeconds(20))
-            await Task.Delay(50, Token);
+        await Wait.UntilAsync(() => !expectedEvents.Except(watchedKeys).Any(), TimeSpan.FromSeconds(20));
         Assert.Empty(expectedEvents.Except(watchedKeys));
     }
 }

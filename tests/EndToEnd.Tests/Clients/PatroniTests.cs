@@ -2,12 +2,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
 /// <summary>Runs a PostgreSQL primary and replica under Patroni, which uses the store for leader election.</summary>
+[Soak(Shard.Compatibility)]
 public sealed class PatroniTests(ITestOutputHelper output)
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -47,19 +47,14 @@ public sealed class PatroniTests(ITestOutputHelper output)
     {
         var clock = Stopwatch.StartNew();
         // Patroni reports a server as the leader while PostgreSQL is still in recovery and does not accept writes yet.
-        for (
-            var role = "";
-            role != expectedRole
-                || (expectedRole == "leader" && await server.QueryAsync("select pg_is_in_recovery()") != "f");
-            role = await server.RoleAsync()
-        )
-        {
-            Assert.True(
-                clock.Elapsed < TimeSpan.FromMinutes(2),
-                $"{server.Name} has the role '{role}', expected '{expectedRole}':\n{server.Log}"
-            );
-            await Task.Delay(200, Token);
-        }
+        await Wait.UntilAsync(
+            async () =>
+                await server.RoleAsync() == expectedRole
+                && (expectedRole != "leader" || await server.QueryAsync("select pg_is_in_recovery()") == "f")
+                    ? null
+                    : server.Log,
+            description: $"{server.Name} is the {expectedRole}"
+        );
         output.WriteLine($"{server.Name} became {expectedRole} after {clock.Elapsed.TotalSeconds:0.0} s");
     }
 }
@@ -89,11 +84,8 @@ sealed class PatroniServer : IAsyncDisposable
 
     public static async Task<PatroniServer> StartAsync(string name, LoopbackCluster store)
     {
-        var programs = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).LastOrDefault();
-        Assert.SkipWhen(
-            programs is null || Environment.UserName != "root",
-            "requires root and the Debian packages patroni and postgresql"
-        );
+        Prerequisite.RequireRoot("Running PostgreSQL");
+        var programs = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Last();
         var server = new PatroniServer(name);
         await File.WriteAllTextAsync(
             $"{server.directory}/patroni.yml",

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -27,6 +26,7 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Root_sees_all_tenants_and_a_tenants_user_sees_only_its_own_data()
     {
         await using var cluster = await TenantCluster.StartAsync(1, tls: false, Token);
@@ -41,6 +41,7 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task The_overview_explains_a_lost_quorum()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
@@ -55,10 +56,10 @@ public sealed class ConsoleTests
         var directory = Directory.CreateTempSubdirectory("console-libraries-");
         try
         {
-            var script = Path.Combine(Binaries.RepositoryRoot, ".ci/console-libraries");
+            var script = Path.Combine(Repository.Root, ".ci/console-libraries");
             var limit = TimeSpan.FromMinutes(3);
             (await Shell.RunAsync(script, [directory.FullName], null, limit, cancellationToken: Token)).Succeeded();
-            var pages = Path.Combine(Binaries.RepositoryRoot, "store/Store.History/WebConsole/Pages");
+            var pages = Path.Combine(Repository.Root, "store/Store.History/WebConsole/Pages");
             foreach (var name in new[] { "libraries.js", "libraries.css", "licenses.txt" })
                 Assert.True(
                     await File.ReadAllTextAsync(Path.Combine(directory.FullName, name), Token)

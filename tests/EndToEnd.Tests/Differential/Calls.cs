@@ -4,7 +4,6 @@ using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;

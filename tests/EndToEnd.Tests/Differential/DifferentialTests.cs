@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using LocalCluster;
 using Store.Protocol.V3lockpb;
 using Xunit;
 
@@ -9,13 +7,11 @@ namespace EndToEnd.Tests;
 /// <summary>
 /// Runs random request sequences on etcd and the store in lockstep. Responses, errors and watch events must be
 /// identical. In every third sequence, authentication is enabled most of the time.
-/// DIFFERENTIAL_REQUESTS sets the number of requests. DIFFERENTIAL_SEED sets the seed of the first sequence.
-/// DIFFERENTIAL_TRIES sets the maximum number of attempts to shrink a failing sequence.
 /// </summary>
+[AlsoInSoak(Shard.Compatibility)]
 public sealed class DifferentialTests(ITestOutputHelper output)
 {
     const int StepsPerSequence = 500;
-    const int StepsPerCluster = 10_000;
 
     /// <summary>
     /// The maximum number of cluster pairs that run in parallel. Each pair spends most of its time waiting for the
@@ -23,30 +19,32 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     /// </summary>
     const int MaxParallelRuns = 10;
 
-    internal static readonly int Requests = Setting("DIFFERENTIAL_REQUESTS", 4_000);
-    static readonly int MaxShrinkAttempts = Setting("DIFFERENTIAL_TRIES", 40);
-    internal static readonly int FirstSeed = Setting("DIFFERENTIAL_SEED", 1);
+    const int MaxShrinkAttempts = 40;
+
+    /// <summary>The number of requests for each seed.</summary>
+    internal static readonly int Requests = Selection.Size(normal: 4_000, soak: 10_000);
 
     [Fact]
     public Task The_store_responds_to_random_requests_like_etcd() =>
-        CompareAsync(Product.Store, members: 1, FirstSeed, Requests);
+        CompareAsync(Product.Store, members: 1, Seeds.For(fixedCount: 0, newCount: 1, soakCount: 6), Requests);
 
     [Fact]
     public Task A_three_member_cluster_responds_to_random_requests_like_a_three_member_etcd_cluster() =>
-        CompareAsync(Product.Store, members: 3, FirstSeed + 100_000, Math.Clamp(Requests / 5, 300, 1_000));
+        CompareAsync(Product.Store, members: 3, [Seeds.One()], requests: 800);
 
     /// <summary>
     /// Verifies that the generator produces no timing-dependent requests. Run this test after changing the generator.
     /// </summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public Task Two_etcd_clusters_respond_identically() =>
-        CompareAsync(Product.Etcd, members: 1, FirstSeed, Math.Min(Requests, 1000));
+        CompareAsync(Product.Etcd, members: 1, [Seeds.One()], requests: 1_000);
 
     [Theory]
     [InlineData("carol", "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty", true)]
     [InlineData(null, "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty", false)]
     [InlineData("carol", "PermissionDenied: etcdserver: permission denied", false)]
-    public void Only_a_wait_that_etcd_misattributes_to_an_anonymous_user_is_retried(
+    public void Only_a_wait_that_etcd_misattributes_to_an_anonymous_user_ends_the_comparison(
         string? user,
         string expected,
         bool isNondeterministic
@@ -83,36 +81,27 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     /// <summary>
     /// Runs several cluster pairs in parallel, each for several thousand requests, and stops at the first difference.
     /// </summary>
-    async Task CompareAsync(Product product, int members, int seed, int requests)
+    async Task CompareAsync(Product product, int members, IReadOnlyList<int> seeds, int requests)
     {
-        var runs = Enumerable
-            .Range(0, (requests + StepsPerCluster - 1) / StepsPerCluster)
-            .Select(n => (Seed: seed + n, Count: Math.Min(StepsPerCluster, requests - (n * StepsPerCluster))));
         var found = new ConcurrentQueue<(int Seed, Difference Difference)>();
         var lanes = new ParallelOptions
         {
             MaxDegreeOfParallelism = members == 1 ? MaxParallelRuns : 1,
             CancellationToken = TestContext.Current.CancellationToken,
         };
-        await Parallel.ForEachAsync(runs, lanes, async (run, _) =>
+        await Parallel.ForEachAsync(seeds, lanes, async (seed, _) =>
         {
             if (!found.IsEmpty)
                 return;
-            var difference = await SequenceAsync(product, members, run.Seed, run.Count);
+            var difference = await SequenceAsync(product, members, seed, requests);
+            // After a race in etcd, the two clusters have different states, so the comparison cannot continue.
             if (difference is { IsNondeterministic: true })
-            {
-                output.WriteLine(
-                    $"seed {run.Seed}: etcd responded nondeterministically to {difference.Steps[^1]}; retrying the"
-                        + $" whole run"
-                );
-                difference = await SequenceAsync(product, members, run.Seed, run.Count);
-            }
-            if (difference is not null)
-                found.Enqueue((run.Seed, difference));
+                output.WriteLine($"seed {seed} ends after {difference.Steps.Count} steps, at a known race in etcd");
+            else if (difference is not null)
+                found.Enqueue((seed, difference));
         });
         if (found.TryDequeue(out var first))
             await FailAsync(product, members, first.Seed, first.Difference);
-        output.WriteLine($"No differences in {requests} requests on {members} member(s).");
     }
 
     async Task FailAsync(Product product, int members, int seed, Difference difference)
@@ -122,21 +111,14 @@ public sealed class DifferentialTests(ITestOutputHelper output)
                 + $" {difference.Steps[^1]}\nexpected:\n{difference.Expected}\nfound:\n{difference.Found}\nShrinking"
                 + $" the sequence..."
         );
-        var small =
-            MaxShrinkAttempts == 0
-                ? difference
-                : await Shrinker.ShrinkAsync(
-                    difference,
-                    product,
-                    members,
-                    MaxShrinkAttempts,
-                    TestContext.Current.CancellationToken
-                );
-        Assert.Fail(
-            $"{product} differs from etcd, seed {seed}. Replay: DIFFERENTIAL_REQUESTS={StepsPerCluster}"
-                + $" DIFFERENTIAL_SEED={(members == 3 ? seed - 100_000 : seed)} "
-                + $"dotnet run --project tests/EndToEnd.Tests -- -class '*DifferentialTests'\n{small}"
+        var small = await Shrinker.ShrinkAsync(
+            difference,
+            product,
+            members,
+            MaxShrinkAttempts,
+            TestContext.Current.CancellationToken
         );
+        Assert.Fail($"{product} differs from etcd. {Seeds.Replay(seed)}\n{small}");
     }
 
     /// <summary>
@@ -181,9 +163,4 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         output.WriteLine($"seed {seed}: {count} requests, {run.SuccessCount} succeeded, revision {run.Model.Revision}");
         return await run.FinishAsync();
     }
-
-    static int Setting(string name, int defaultValue) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value
-            ? int.Parse(value, CultureInfo.InvariantCulture)
-            : defaultValue;
 }

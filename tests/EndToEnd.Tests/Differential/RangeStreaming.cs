@@ -1,5 +1,4 @@
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;

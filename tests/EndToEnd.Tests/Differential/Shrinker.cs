@@ -1,5 +1,3 @@
-using LocalCluster;
-
 namespace EndToEnd.Tests;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -7,28 +6,21 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Runs the random requests of <see cref="DifferentialTests"/> on a private etcd and as one tenant of a shared cluster.
-/// Apart from revision numbers, the responses must be identical. A tenant sends a quarter of DIFFERENTIAL_REQUESTS.
+/// Apart from revision numbers, the responses must be identical.
 /// </summary>
 public sealed class TenantDifferentialTests
 {
     const int StepsPerSequence = 500;
-    const int StepsPerCluster = 2_500;
 
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    public static TheoryData<int, int> Runs()
-    {
-        var (seed, requests) = (DifferentialTests.FirstSeed, DifferentialTests.Requests / 4);
-        var runs = new TheoryData<int, int>();
-        for (; requests > 0; requests -= StepsPerCluster)
-            runs.Add(seed++, Math.Min(requests, StepsPerCluster));
-        return runs;
-    }
+    public static TheoryData<int> Runs => [.. Seeds.For(fixedCount: 0, newCount: 1, soakCount: 4)];
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public async Task A_tenant_receives_the_responses_of_a_private_etcd(int seed, int requests)
+    public async Task A_tenant_receives_the_responses_of_a_private_etcd(int seed)
     {
+        var requests = DifferentialTests.Requests / 4;
         await using var run = await DifferentialRun.StartAsync(
             Product.Store,
             members: 1,
@@ -44,7 +36,7 @@ public sealed class TenantDifferentialTests
     static void AssertNone(Difference? difference, int seed)
     {
         if (difference is not null)
-            Assert.Fail($"Replay: DIFFERENTIAL_REQUESTS={4 * StepsPerCluster} DIFFERENTIAL_SEED={seed}\n{difference}");
+            Assert.Fail($"{Seeds.Replay(seed)}\n{difference}");
     }
 
     static IEnumerable<Step> RandomSteps(ClientModel known, int seed, int requests)

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -17,9 +16,9 @@ public sealed partial class PageTests
     public static TheoryData<string> Pages =>
         [
             .. Directory
-                .GetFiles(Path.Combine(Binaries.RepositoryRoot, "store/docs"), "*.md")
+                .GetFiles(Path.Combine(Repository.Root, "store/docs"), "*.md")
                 .Where(page => File.ReadAllText(page).Contains("```console", StringComparison.Ordinal))
-                .Select(page => Path.GetRelativePath(Binaries.RepositoryRoot, page))
+                .Select(page => Path.GetRelativePath(Repository.Root, page))
                 .Order(StringComparer.Ordinal),
         ];
 
@@ -30,7 +29,7 @@ public sealed partial class PageTests
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(TimeSpan.FromMinutes(10));
         await using var terminal = await Terminal.OpenAsync(timeout.Token);
-        var text = await File.ReadAllTextAsync(Path.Combine(Binaries.RepositoryRoot, page), timeout.Token);
+        var text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, page), timeout.Token);
         var commands = Block().Matches(text).SelectMany(block => Command().Matches(block.Groups[1].Value));
         foreach (var (command, expected) in commands.Select(found => (found.Groups[1].Value, found.Groups[2].Value)))
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
-using LocalCluster;
 
 namespace EndToEnd.Tests;
 
@@ -33,7 +32,7 @@ sealed partial class Terminal : IAsyncDisposable
         bash = Shell.Start(start);
     }
 
-    /// <exception cref="MissingProgramException">The current user may not create a network namespace.</exception>
+    /// <exception cref="IOException">The current user may not create a network namespace.</exception>
     public static async Task<Terminal> OpenAsync(CancellationToken cancellationToken)
     {
         var terminal = new Terminal();
@@ -41,7 +40,7 @@ sealed partial class Terminal : IAsyncDisposable
         try
         {
             if (await terminal.RunAsync($"exec 2>&1; {network}", cancellationToken) is { Length: > 0 } error)
-                throw new MissingProgramException($"documentation tests require a private network namespace: {error}");
+                throw new IOException($"documentation tests require a private network namespace: {error}");
             return terminal;
         }
         catch
@@ -69,9 +68,7 @@ sealed partial class Terminal : IAsyncDisposable
         {
             var read = await bash.StandardOutput.ReadAsync(buffer, cancellationToken);
             if (read == 0)
-                throw new MissingProgramException(
-                    $"unshare failed to start a shell in a private network namespace: {output}"
-                );
+                throw new IOException($"unshare failed to start a shell in a private network namespace: {output}");
             output.Append(buffer, 0, read);
         }
         return LogLine().Replace(output.ToString(0, output.Length - 1), "");

@@ -4,7 +4,6 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -427,18 +426,12 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
     /// </summary>
     async Task AssertErrorEventuallyAsync(string error, Func<Task> call)
     {
-        var until = DateTime.UtcNow + CallTimeout;
-        while (true)
-        {
-            var rejected = await Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(CallTimeout, Token));
-            if ($"{rejected.StatusCode}: {rejected.Status.Detail}" == error)
-                break;
-            Assert.True(
-                DateTime.UtcNow < until,
-                $"Timed out waiting for '{error}'. The last status was {rejected.Status}"
-            );
-            await Task.Delay(50, Token);
-        }
+        await Wait.ForAsync(
+            () => Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(CallTimeout, Token)),
+            rejected => $"{rejected.StatusCode}: {rejected.Status.Detail}" == error,
+            CallTimeout,
+            error
+        );
         observed.Add(error);
     }
 

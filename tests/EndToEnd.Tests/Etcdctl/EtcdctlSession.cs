@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using LocalCluster;
 
 namespace EndToEnd.Tests;
 

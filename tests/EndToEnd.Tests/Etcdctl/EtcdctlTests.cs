@@ -1,5 +1,4 @@
 using System.Text;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -7,12 +6,9 @@ namespace EndToEnd.Tests;
 /// <summary>Verifies that an unmodified etcdctl prints the same output for the store as for etcd.</summary>
 public sealed class EtcdctlTests
 {
-    static readonly string SessionFile = Path.Combine(
-        Binaries.RepositoryRoot,
-        "tests/EndToEnd.Tests/Etcdctl/session.txt"
-    );
+    static readonly string SessionFile = Path.Combine(Repository.Root, "tests/EndToEnd.Tests/Etcdctl/session.txt");
     static readonly string AuthSessionFile = Path.Combine(
-        Binaries.RepositoryRoot,
+        Repository.Root,
         "tests/EndToEnd.Tests/Etcdctl/auth-session.txt"
     );
 
@@ -31,6 +27,7 @@ public sealed class EtcdctlTests
 
     /// <summary>Uses --cacert, --cert and --key. The members also use TLS for peer traffic.</summary>
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Etcdctl_prints_the_same_output_over_TLS()
     {
         using var certificates = new ClusterCertificates();
@@ -41,7 +38,8 @@ public sealed class EtcdctlTests
     /// Verifies that the session has no nondeterministic output. Run this test after changing the session or the
     /// comparison.
     /// </summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public Task Etcdctl_prints_the_same_output_for_two_etcd_clusters() =>
         CompareAsync(Product.Etcd, "3.5", members: 1, SessionFile);
 

@@ -1,5 +1,4 @@
-using System.Text;
-using LocalCluster;
+using System.Text.RegularExpressions;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -36,7 +35,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
             Assert.Contains("unstarted", await RunSuccessfullyAsync(seed, "member", "list"), StringComparison.Ordinal);
             var member = cluster.Join(name, clientPort, peerPort);
             member.Start();
-            await PromoteAsync(seed, await IdOfAsync(seed, member), cancellationToken);
+            await PromoteAsync(seed, await IdOfAsync(seed, member));
             await member.WaitUntilReadyAsync(cancellationToken);
             Assert.Equal("1", (await RunSuccessfullyAsync(member, "get", "before", "--print-value-only")).Trim());
         }
@@ -70,7 +69,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// therefore fails only if etcd passes the check and the store does not. This test takes a minute and needs a
     /// dedicated machine.
     /// </summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Check_perf_passes_a_small_load()
     {
         if (IsPassingResult(await CheckPerfAsync(Product.Store)))
@@ -94,23 +94,15 @@ public sealed class MembershipTests(ITestOutputHelper output)
         verdict.Contains("PASS: Throughput is 1", StringComparison.Ordinal)
         && verdict.Contains("PASS: Stddev", StringComparison.Ordinal);
 
-    static async Task PromoteAsync(MemberProcess seed, string id, CancellationToken cancellationToken)
+    static async Task PromoteAsync(MemberProcess seed, string id)
     {
-        var errors = new StringBuilder();
-        for (var attempt = 0; attempt < 100; attempt++)
-        {
-            var result = await Etcdctl.RunAsync("3.5", seed.Endpoint, ["member", "promote", id]);
-            if (result.ExitCode == 0)
-                return;
-            // Promotion may fail only while the learner is catching up.
-            Assert.Matches(
-                "can only promote a learner member which is in sync with leader|too many learner",
-                result.Error
-            );
-            errors.AppendLine(result.Error);
-            await Task.Delay(200, cancellationToken);
-        }
-        Assert.Fail($"{id} was never promoted:\n{errors}");
+        // Promotion may fail only while the learner is catching up.
+        const string CatchingUp = "can only promote a learner member which is in sync with leader|too many learner";
+        var result = await Wait.ForAsync(
+            () => Etcdctl.RunAsync("3.5", seed.Endpoint, ["member", "promote", id]),
+            attempt => !Regex.IsMatch(attempt.Error, CatchingUp)
+        );
+        Assert.True(result.ExitCode == 0, $"{result}");
     }
 
     static async Task<string> IdOfAsync(MemberProcess via, MemberProcess target)
@@ -122,17 +114,11 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     static async Task<string> RunSuccessfullyAsync(MemberProcess member, params string[] arguments)
     {
-        var result = await Etcdctl.RunAsync("3.5", member.Endpoint, arguments);
         // Membership changes are rejected until all voters have been connected for five seconds.
-        for (
-            var attempt = 0;
-            attempt < 30 && result.Error.Contains("unhealthy cluster", StringComparison.Ordinal);
-            attempt++
-        )
-        {
-            await Task.Delay(500);
-            result = await Etcdctl.RunAsync("3.5", member.Endpoint, arguments);
-        }
+        var result = await Wait.ForAsync(
+            () => Etcdctl.RunAsync("3.5", member.Endpoint, arguments),
+            attempt => !attempt.Error.Contains("unhealthy cluster", StringComparison.Ordinal)
+        );
         Assert.True(result.ExitCode == 0, $"etcdctl {string.Join(' ', arguments)}: {result}\n{member.LogTail()}");
         return result.Output;
     }

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -116,13 +115,7 @@ public sealed class BadInputTests
             member.Start();
         await cluster[0].WaitUntilReadyAsync(cancellationToken);
         await cluster[1].WaitUntilReadyAsync(cancellationToken);
-        for (
-            var attempt = 0;
-            attempt < 200 && !cluster[2].Log().Contains("cluster ID mismatch", StringComparison.Ordinal);
-            attempt++
-        )
-            await Task.Delay(100, cancellationToken);
-        Assert.Contains("cluster ID mismatch", cluster[2].Log(), StringComparison.Ordinal);
+        await cluster[2].WaitForLogAsync("cluster ID mismatch", within: TimeSpan.FromSeconds(20));
         Assert.Equal(0, (await Etcdctl.RunAsync("3.5", cluster[0].Endpoint, ["put", "a", "1"])).ExitCode);
     }
 

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,22 +10,24 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Randomly kills and pauses the members of a three-member cluster under load. Every acknowledged write must exist
-/// afterward, exactly once and at its acknowledged revision. Unacknowledged writes may or may not exist. FAULT_SECONDS
-/// sets the duration (default 20). Set FAULT_SEED to replay a fault schedule.
+/// afterward, exactly once and at its acknowledged revision. Unacknowledged writes may or may not exist.
 /// </summary>
+[AlsoInSoak(Shard.Faults)]
 public sealed class FaultTests(ITestOutputHelper output)
 {
     const int Writers = 8;
 
-    static readonly TimeSpan Duration = TimeSpan.FromSeconds(Setting("FAULT_SECONDS", 20));
-    static readonly int Seed = Setting("FAULT_SEED", Environment.TickCount);
+    static readonly TimeSpan Duration = TimeSpan.FromSeconds(Selection.Size(normal: 20, soak: 120));
+
+    readonly int seed = Seeds.One();
 
     [Fact]
     public Task No_acknowledged_write_is_lost_when_members_are_killed_and_paused() =>
         RunWithFaultsAsync(Product.Store, Duration);
 
     /// <summary>Validates the test itself by running it against etcd, which is known to be correct.</summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Faults)]
     public Task Etcd_loses_no_acknowledged_write_under_the_same_faults() =>
         RunWithFaultsAsync(Product.Etcd, TimeSpan.FromSeconds(Math.Min(10, Duration.TotalSeconds)));
 
@@ -51,7 +52,7 @@ public sealed class FaultTests(ITestOutputHelper output)
             await Task.WhenAll(writers);
             output.WriteLine(
                 $"{product}: {acknowledged.Count} writes acknowledged, {faults} faults in"
-                    + $" {length.TotalSeconds} s, FAULT_SEED={Seed}"
+                    + $" {length.TotalSeconds} s, seed {seed}"
             );
         }
         try
@@ -67,19 +68,19 @@ public sealed class FaultTests(ITestOutputHelper output)
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            Assert.Fail($"FAULT_SEED={Seed}: {e.Message}\n{cluster.Logs()}");
+            Assert.Fail($"seed {seed}: {e.Message}\n{cluster.Logs()}");
         }
     }
 
     /// <summary>Writes each key only once, so that every stored key identifies a single write.</summary>
-    static async Task WriteAsync(
+    async Task WriteAsync(
         LoopbackCluster cluster,
         int writer,
         ConcurrentDictionary<string, long> acknowledged,
         CancellationToken cancellationToken
     )
     {
-        var random = new Random(Seed + writer);
+        var random = new Random(seed + writer);
         for (var n = 0; !cancellationToken.IsCancellationRequested; n++)
         {
             var key = string.Create(CultureInfo.InvariantCulture, $"w/{writer}/{n:D7}");
@@ -112,14 +113,14 @@ public sealed class FaultTests(ITestOutputHelper output)
     /// Returns whether enough writes were acknowledged. Some fault schedules leave little time for writes, so the run
     /// is extended until this function returns <c>true</c>.
     /// </param>
-    static async Task<int> InjectFaultsAsync(
+    async Task<int> InjectFaultsAsync(
         LoopbackCluster cluster,
         TimeSpan length,
         Func<bool> hasEnoughWrites,
         CancellationToken cancellationToken
     )
     {
-        var random = new Random(Seed);
+        var random = new Random(seed);
         var started = Stopwatch.GetTimestamp();
         var faults = 0;
         while (
@@ -213,9 +214,4 @@ public sealed class FaultTests(ITestOutputHelper output)
             $"The members differ at revision {revision}: {string.Join(", ", hashes)}"
         );
     }
-
-    static int Setting(string name, int defaultValue) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value
-            ? int.Parse(value, CultureInfo.InvariantCulture)
-            : defaultValue;
 }

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -34,14 +33,14 @@ public sealed class FullDiskTests
         await StartAsync(member);
         for (var n = 0; n < keys; n++)
             await PutAsync(member, n);
-        await UntilAsync(member, () => Task.FromResult(disk.HasReserve));
+        await Wait.UntilAsync(() => Task.FromResult(disk.HasReserve), Timeout);
 
         if (stopped)
             member.Kill();
         disk.Fill(inodes);
         if (stopped)
             await StartAsync(member);
-        await UntilAsync(member, () => HasAlarmAsync(member));
+        await Wait.UntilAsync(() => HasAlarmAsync(member), Timeout);
 
         await AssertKeysAsync(member, 0, keys);
         // Rejected writes must not be stored on disk. Together, these writes are larger than the reserved disk space.
@@ -54,7 +53,7 @@ public sealed class FullDiskTests
         await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
         if (inodes)
             disk.Clear();
-        await UntilAsync(member, async () => !await HasAlarmAsync(member) && disk.HasReserve);
+        await Wait.UntilAsync(async () => !await HasAlarmAsync(member) && disk.HasReserve, Timeout);
         await PutAsync(member, keys);
         await AssertKeysAsync(member, keys - 1, keys + 1);
     }
@@ -76,7 +75,7 @@ public sealed class FullDiskTests
         }
         await DeleteAndCompactAsync(cluster[0], acknowledged / 3);
 
-        await UntilAsync(cluster[0], async () => await TryPutAsync(cluster[0], acknowledged) == StatusCode.OK);
+        await Wait.UntilAsync(async () => await TryPutAsync(cluster[0], acknowledged) == StatusCode.OK, Timeout);
         foreach (var member in cluster.Members)
             await AssertKeysAsync(member, acknowledged / 3, acknowledged + 1);
     }
@@ -88,7 +87,7 @@ public sealed class FullDiskTests
         var full = cluster[2];
         using var disk = SmallDisk.Mount(full.DataDirectory);
         await StartAsync([.. cluster.Members]);
-        await UntilAsync(full, () => Task.FromResult(disk.HasReserve));
+        await Wait.UntilAsync(() => Task.FromResult(disk.HasReserve), Timeout);
         disk.Fill(inodes: false);
 
         var acknowledged = 0;
@@ -113,16 +112,6 @@ public sealed class FullDiskTests
             member.Start();
         foreach (var member in members)
             await member.WaitUntilReadyAsync(Token);
-    }
-
-    static async Task UntilAsync(MemberProcess member, Func<Task<bool>> condition)
-    {
-        var started = System.Diagnostics.Stopwatch.StartNew();
-        while (!await condition())
-        {
-            Assert.True(member.IsRunning && started.Elapsed < Timeout, member.LogTail());
-            await Task.Delay(50, Token);
-        }
     }
 
     static async Task<bool> HasAlarmAsync(MemberProcess member) =>
@@ -201,8 +190,8 @@ public sealed class FullDiskTests
         public static SmallDisk Mount(string directory)
         {
             Directory.CreateDirectory(directory);
-            if (Shell.Run("mount", "-t", "tmpfs", "-o", "size=80m,nr_inodes=300", "none", directory).ExitCode != 0)
-                Assert.Skip("mounting a file system requires root");
+            Prerequisite.RequireRoot("Mounting a file system");
+            Shell.Run("mount", "-t", "tmpfs", "-o", "size=80m,nr_inodes=300", "none", directory).Succeeded();
             return new(directory);
         }
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,6 +10,7 @@ namespace EndToEnd.Tests;
 /// Simulates a leader whose disk hangs instead of failing. The test uses strace to delay each of the leader's fdatasync
 /// calls.
 /// </summary>
+[Soak(Shard.Faults)]
 public sealed class HangingDiskTests(ITestOutputHelper output)
 {
     const int LeaseSeconds = 5;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,6 +10,7 @@ namespace EndToEnd.Tests;
 /// Adds an empty member while clients write at full speed. The leader must retain the log entries that are written
 /// during the snapshot transfer.
 /// </summary>
+[Soak(Shard.Faults)]
 public sealed class JoinUnderLoadTests(ITestOutputHelper output)
 {
     const int ValueBytes = 50_000;
@@ -122,8 +122,7 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
 
     static async Task PromoteAsync(MemberProcess leader, ulong id)
     {
-        while (!await TryPromoteAsync(new(leader.Channel), id, Cancellation))
-            await Task.Delay(50, Cancellation);
+        await Wait.UntilAsync(() => TryPromoteAsync(new(leader.Channel), id, Cancellation), TimeSpan.FromMinutes(5));
     }
 
     /// <summary>Tries to promote a learner. Promotion succeeds only after the learner has caught up.</summary>

@@ -1,9 +1,8 @@
 using System.Net;
-using Benchmarks;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Testing.Load;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -97,10 +96,10 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         try
         {
             using var http = new HttpClient();
-            while (
-                !HasQueuedRequests(await http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), cancellationToken))
-            )
-                await Task.Delay(20, cancellationToken);
+            await Wait.ForAsync(
+                () => http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), cancellationToken),
+                HasQueuedRequests
+            );
         }
         finally
         {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,6 +10,7 @@ namespace EndToEnd.Tests;
 /// Deletes a large number of keys in one request, which keeps all members busy applying a single log entry. Other
 /// writes are delayed, but followers must not start an election. The old revisions are then compacted.
 /// </summary>
+[Soak(Shard.Faults)]
 public sealed class LongApplyTests(ITestOutputHelper output)
 {
     const int Keys = 300_000;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -47,25 +46,11 @@ public sealed class MetricUpdateTests
         await WaitForMetricsAsync(leader, metrics => Sum(metrics, "etcd_network_active_peers") == 2, cancellationToken);
     }
 
-    static async Task WaitForMetricsAsync(
+    static Task<string> WaitForMetricsAsync(
         MemberProcess member,
         Func<string, bool> condition,
         CancellationToken cancellationToken
-    )
-    {
-        var metrics = "";
-        for (var attempt = 0; attempt < 300; attempt++)
-        {
-            metrics = await MetricsAsync(member, cancellationToken);
-            if (condition(metrics))
-                return;
-            await Task.Delay(100, cancellationToken);
-        }
-        var peerMetrics = metrics.Split('\n').Where(line => line.Contains("peers", StringComparison.Ordinal));
-        Assert.Fail(
-            $"The metrics of {member.Name} did not reach the expected values:\n{string.Join('\n', peerMetrics)}"
-        );
-    }
+    ) => Wait.ForAsync(() => MetricsAsync(member, cancellationToken), condition, TimeSpan.FromSeconds(30));
 
     static async Task<string> MetricsAsync(MemberProcess member, CancellationToken cancellationToken)
     {

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,7 +10,7 @@ namespace EndToEnd.Tests;
 /// <summary>
 /// Verifies that a member's memory use stays bounded while it serves many large range requests concurrently.
 /// </summary>
-/// <remarks>With RANGE_MEMORY_MIB=1024, twenty concurrent clients read a 1 GiB store with each read method.</remarks>
+[AlsoInSoak(Shard.Memory)]
 public sealed class RangeMemoryTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1 << 20;
@@ -25,7 +24,7 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    static long StoreBytes => long.Parse(Environment.GetEnvironmentVariable("RANGE_MEMORY_MIB") ?? "48") * Mebibyte;
+    static long StoreBytes => Selection.Size(normal: 48, soak: 512) * Mebibyte;
 
     [Fact]
     public async Task Twenty_concurrent_full_range_reads_use_bounded_memory()

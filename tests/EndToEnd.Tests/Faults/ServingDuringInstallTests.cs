@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -39,7 +38,7 @@ public sealed class ServingDuringInstallTests
         follower.Pause();
         revisions.AddRange(await WriteUntilLogIsTruncatedAsync(leader));
         follower.Resume();
-        await UntilAsync(() => Task.FromResult(heldFile.HasWaiter), follower);
+        await Wait.UntilAsync(() => Task.FromResult(heldFile.HasWaiter), MaxWait);
 
         var past = new RangeRequest
         {
@@ -84,7 +83,7 @@ public sealed class ServingDuringInstallTests
             revisions.Add(await PutAsync(leader, Key));
         }
         using var http = new HttpClient();
-        await UntilAsync(HasFlushedAsync, leader);
+        await Wait.UntilAsync(HasFlushedAsync, MaxWait);
         revisions.Add(await PutAsync(leader, Key));
         return revisions;
 
@@ -128,16 +127,5 @@ public sealed class ServingDuringInstallTests
         Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(MaxWait, Token));
         Assert.False(call.ResponseStream.Current.Canceled);
         return call.ResponseStream.Current;
-    }
-
-    static async Task UntilAsync(Func<Task<bool>> condition, MemberProcess member)
-    {
-        var pause = TimeSpan.FromMilliseconds(20);
-        for (var waited = TimeSpan.Zero; !await condition(); waited += pause)
-        {
-            if (waited > MaxWait)
-                throw new TimeoutException($"Timed out waiting for {member.Name}:\n{member.LogTail()}");
-            await Task.Delay(pause, Token);
-        }
     }
 }

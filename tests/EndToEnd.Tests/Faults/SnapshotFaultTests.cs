@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,9 +10,10 @@ namespace EndToEnd.Tests;
 /// interrupt several consecutive attempts.
 /// </summary>
 /// <remarks>
-/// SNAPSHOT_FAULT_CYCLES sets the number of cycles. Each cycle injects every fault, in random order and in a random
-/// round of the transfer. By default, the test runs one cycle and skips the faults that are detected only by a timeout.
+/// Each cycle injects every fault, in random order and in a random round of the transfer. By default, the test runs one
+/// cycle and skips the faults that are detected only by a timeout.
 /// </remarks>
+[Soak(Shard.Faults)]
 public sealed class SnapshotFaultTests(ITestOutputHelper output)
 {
     /// <summary>
@@ -27,12 +27,8 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
     /// </summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(50);
 
-    static readonly int? Cycles = int.TryParse(
-        Environment.GetEnvironmentVariable("SNAPSHOT_FAULT_CYCLES"),
-        out var count
-    )
-        ? count
-        : null;
+    /// <summary>The number of cycles with all faults, or <c>null</c> for one cycle of the quick faults.</summary>
+    static readonly int? Cycles = Selection.Size<int?>(normal: null, soak: 3);
 
     enum Fault
     {
@@ -48,9 +44,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
     [Fact]
     public async Task A_multi_round_snapshot_is_installed_despite_paused_and_killed_members_and_broken_links()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(Seeds.One());
         for (var cycle = 0; cycle < (Cycles ?? 1); cycle++)
         {
             Fault[] faults = Cycles is null
@@ -112,7 +106,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 case Fault.StopReceiver:
                     var failures = Lines(sender, "failed to send snapshot").Count;
                     receiver.Pause();
-                    await UntilAsync(() => Lines(sender, "failed to send snapshot").Count > failures);
+                    await Wait.UntilAsync(() => Lines(sender, "failed to send snapshot").Count > failures);
                     receiver.Resume();
                     break;
             }
@@ -125,7 +119,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
         resetLast();
         var survivor = cluster.Members.Single(member => member != killed && member != receiver);
         await receiver.WaitUntilReadyAsync(Token, MaxWait);
-        await UntilAsync(() => Lines(survivor, "sent snapshot").Count > 0);
+        await Wait.UntilAsync(() => Lines(survivor, "sent snapshot").Count > 0);
         Assert.All(Lines(survivor, "sent snapshot"), line => Assert.True(line.GetProperty("rounds").GetInt32() > 1));
         Start(killed);
         await cluster.WaitUntilReadyAsync(Token);
@@ -162,12 +156,4 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 .Where(line => line.Contains($"\"msg\":\"{message}\"", StringComparison.Ordinal))
                 .Select(line => JsonElement.Parse(line)),
         ];
-
-    static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        limit.CancelAfter(MaxWait);
-        while (!condition())
-            await Task.Delay(50, limit.Token);
-    }
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -11,17 +10,10 @@ namespace EndToEnd.Tests;
 /// Repeatedly kills a lagging follower while it receives and installs a snapshot. The follower needs the snapshot
 /// because the leader has truncated its log. The tests also verify that log truncation keeps the WAL small.
 /// </summary>
-/// <remarks>SNAPSHOT_KILLS sets the number of kills (default 3, one at each stage).</remarks>
+[Soak(Shard.Faults)]
 public sealed class SnapshotInstallTests(ITestOutputHelper output)
 {
-    static readonly int Kills = int.TryParse(
-        Environment.GetEnvironmentVariable("SNAPSHOT_KILLS"),
-        NumberStyles.None,
-        CultureInfo.InvariantCulture,
-        out var count
-    )
-        ? count
-        : 3;
+    static readonly int Kills = Selection.Size(normal: 3, soak: 12);
 
     /// <summary>
     /// The number of keys per round, which amounts to 140 MB. The log is truncated after an engine flush, and a flush
@@ -62,7 +54,7 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
             };
             var before = Count(member, message);
             follower.Start();
-            await WaitForLogAsync(member, message, before, cancellationToken);
+            await WaitForLogAsync(member, message, before);
             var delayMs = random.Next(0, 120);
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"killed {delayMs} ms after \"{message}\""));
             await Task.Delay(delayMs, cancellationToken);
@@ -175,21 +167,12 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         );
     }
 
-    static async Task WaitForLogAsync(
-        MemberProcess member,
-        string message,
-        int before,
-        CancellationToken cancellationToken
-    )
-    {
-        for (var attempt = 0; attempt < 9_000; attempt++)
-        {
-            if (Count(member, message) > before)
-                return;
-            await Task.Delay(20, cancellationToken);
-        }
-        throw new TimeoutException($"{member.Name} did not log \"{message}\":\n{member.LogTail()}");
-    }
+    static Task WaitForLogAsync(MemberProcess member, string message, int before) =>
+        Wait.UntilAsync(
+            () => Count(member, message) > before,
+            TimeSpan.FromMinutes(3),
+            $"{member.Name} logs '{message}'"
+        );
 
     static int Count(MemberProcess member, string text) => member.Log().Split(text).Length - 1;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -38,7 +37,10 @@ public sealed class StuckLoopTests
                 new() { Key = Key, PrevKv = true },
                 cancellationToken: Token
             );
-            await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.ServiceUnavailable);
+            await Wait.UntilAsync(
+                async () => await LivezAsync(stuck) == HttpStatusCode.ServiceUnavailable,
+                TimeSpan.FromSeconds(45)
+            );
             await new KV.KVClient(other.Channel).PutAsync(new() { Key = Key }, cancellationToken: Token);
             Assert.NotEqual(await IdAsync(stuck), (await other.StatusAsync(Token)).Leader);
             Assert.Equal(HttpStatusCode.OK, await LivezAsync(other));
@@ -48,7 +50,7 @@ public sealed class StuckLoopTests
             strace.Kill();
             await strace.WaitForExitAsync(CancellationToken.None);
         }
-        await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.OK);
+        await Wait.UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.OK, TimeSpan.FromSeconds(45));
     }
 
     /// <summary>
@@ -74,7 +76,7 @@ public sealed class StuckLoopTests
             .First(task => File.ReadAllText($"{task}/comm") == "replica\n");
         var arguments = $"-qq -p {Path.GetFileName(thread)} -e trace=pread64 -e inject=pread64:delay_enter=120s";
         var strace = Shell.Start(new ProcessStartInfo("strace", [.. arguments.Split(' '), "-o", "/dev/null"]));
-        await UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             !(await File.ReadAllTextAsync($"{thread}/status", Token)).Contains(
                 "TracerPid:\t0",
                 StringComparison.Ordinal
@@ -90,13 +92,5 @@ public sealed class StuckLoopTests
         using var http = new HttpClient();
         using var response = await http.GetAsync(new Uri($"{member.ClientUrl}/livez"), Token);
         return response.StatusCode;
-    }
-
-    static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        limit.CancelAfter(TimeSpan.FromSeconds(45));
-        while (!await condition())
-            await Task.Delay(100, limit.Token);
     }
 }

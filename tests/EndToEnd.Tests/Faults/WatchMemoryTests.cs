@@ -2,7 +2,6 @@ using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -20,11 +19,8 @@ sealed class FuzzHarness(MemberProcess member)
     /// <summary>The deadline for each request of the well-behaved client, with headroom for a busy machine.</summary>
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>The number of cases of each kind, from FUZZ_CASES.</summary>
-    public static int Cases { get; } = Setting("FUZZ_CASES", 200);
-
-    /// <summary>The random seed, from FUZZ_SEED.</summary>
-    public static int Seed { get; } = Setting("FUZZ_SEED", 1);
+    /// <summary>The number of cases of each kind.</summary>
+    public static int Cases { get; } = Selection.Size(normal: 200, soak: 1000);
 
     /// <summary>Starts a single-member cluster and runs the attack against it.</summary>
     /// <param name="certificates">The certificates for client and peer TLS, or <c>null</c> for plaintext.</param>
@@ -39,7 +35,7 @@ sealed class FuzzHarness(MemberProcess member)
         try
         {
             var (served, slowest, grown) = await new FuzzHarness(cluster[0]).RunAsync(
-                () => attack(cluster[0], new Random(Seed)),
+                () => attack(cluster[0], new Random(Seeds.One())),
                 cancellationToken
             );
             output.WriteLine(
@@ -49,14 +45,11 @@ sealed class FuzzHarness(MemberProcess member)
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            throw new InvalidOperationException($"FUZZ_SEED={Seed}: {exception.Message}\n{cluster.Logs()}", exception);
+            throw new InvalidOperationException($"{exception.Message}\n{cluster.Logs()}", exception);
         }
     }
 
     public static bool IsStackTrace(string line) => line.Contains("   at ", StringComparison.Ordinal);
-
-    static int Setting(string name, int defaultValue) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : defaultValue;
 
     /// <returns>
     /// The number of requests served for the well-behaved client, their highest latency, and the member's memory growth

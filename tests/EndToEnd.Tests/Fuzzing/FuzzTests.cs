@@ -4,16 +4,17 @@ using System.Net.Http.Headers;
 using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Testing.Load;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
 /// <summary>
 /// Sends malformed input to a real member, which must not crash, must not leak resources, and must keep serving other
-/// clients. FUZZ_CASES sets the number of cases of each kind, and FUZZ_SEED sets the seed.
+/// clients.
 /// </summary>
+[AlsoInSoak(Shard.Hostile)]
 public sealed class FuzzTests(ITestOutputHelper output)
 {
     static readonly int Cases = FuzzHarness.Cases;
@@ -68,8 +69,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         var revision = await neighbor.PutAsync("key", "old");
         await neighbor.PutAsync("key", "new");
 
-        output.WriteLine($"FUZZ_SEED={FuzzHarness.Seed}");
-        await SendArbitraryRequestsAsync(cluster.Members[0], new(FuzzHarness.Seed), tenant.Token);
+        await SendArbitraryRequestsAsync(cluster.Members[0], new(Seeds.One()), tenant.Token);
 
         Assert.Equal(("old", "new"), (await neighbor.GetAsync("key", revision), await neighbor.GetAsync("key")));
         Assert.DoesNotContain(cluster.Members[0].Log().Split('\n'), FuzzHarness.IsStackTrace);

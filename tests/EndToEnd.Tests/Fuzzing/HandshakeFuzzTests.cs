@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using LocalCluster;
+using Testing.Load;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -10,6 +10,7 @@ namespace EndToEnd.Tests;
 /// Sends malicious TLS handshakes to the client and peer ports of a real member. Uses the same settings as
 /// <see cref="FuzzTests"/>.
 /// </summary>
+[Soak(Shard.Hostile)]
 public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>

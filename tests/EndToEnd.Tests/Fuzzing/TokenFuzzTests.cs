@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -26,7 +25,7 @@ public sealed class TokenFuzzTests : IDisposable
         );
         var parts = (await EnableAuthAsync(cluster[0])).Split('.');
         var kv = new KV.KVClient(cluster[0].Channel);
-        var messages = new RandomMessages(new Random(FuzzHarness.Seed));
+        var messages = new RandomMessages(new Random(Seeds.One()));
         for (var n = 0; n < FuzzHarness.Cases; n++)
         {
             var changed = parts.ToArray();

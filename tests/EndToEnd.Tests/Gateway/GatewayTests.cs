@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -11,10 +10,7 @@ namespace EndToEnd.Tests;
 /// <summary>Compares the JSON gateway and the plain HTTP endpoints with those of etcd.</summary>
 public sealed class GatewayTests
 {
-    static readonly string RequestsFile = Path.Combine(
-        Binaries.RepositoryRoot,
-        "tests/EndToEnd.Tests/Gateway/requests.txt"
-    );
+    static readonly string RequestsFile = Path.Combine(Repository.Root, "tests/EndToEnd.Tests/Gateway/requests.txt");
 
     [Fact]
     public Task The_gateway_returns_the_same_responses_as_the_etcd_gateway() => CompareAsync(Product.Store);
@@ -23,7 +19,8 @@ public sealed class GatewayTests
     /// Verifies that the responses to all test requests are deterministic. Run this test after changing the requests or
     /// the comparison.
     /// </summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public Task Two_etcd_gateways_return_the_same_responses() => CompareAsync(Product.Etcd);
 
     static async Task CompareAsync(Product product)

@@ -1,18 +1,14 @@
 using System.Diagnostics;
 using System.Net;
-using Benchmarks;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
+using Testing.Load;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
 /// <summary>Measures how three concurrent abusive clients affect a normal client and the member's memory.</summary>
-/// <remarks>
-/// Set HOSTILE_SECONDS=60 for a full-length run. Tests that need an idle machine run only with <c>-explicit only</c>,
-/// as in <c>make soak</c>. That mode also measures etcd.
-/// </remarks>
+[AlsoInSoak(Shard.Hostile)]
 public sealed class BadClientsTests(ITestOutputHelper output)
 {
     const int Mebibyte = 1 << 20;
@@ -30,8 +26,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    static TimeSpan Duration =>
-        TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable("HOSTILE_SECONDS") ?? "10"));
+    static TimeSpan Duration => TimeSpan.FromSeconds(Selection.Size(normal: 10, soak: 30));
 
     [Fact]
     public async Task A_request_flood_unread_responses_and_idle_connections_do_not_block_other_writes()
@@ -39,7 +34,11 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await FillAsync(cluster[0]);
         using var bad = await AttackUntilThrottledAsync(cluster[0], AllKinds);
+        using var finished = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var stall = StallRecorder.WatchAsync(cluster[0], finished.Token);
         var (puts, gets) = RunNormalLoad(cluster[0], Duration);
+        await finished.CancelAsync();
+        output.WriteLine(await stall);
         Assert.False(bad.HasExited, "the abusive clients exited too early");
         bad.Kill();
         var seen = new Latencies();
@@ -49,7 +48,8 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         Assert.True(puts.Succeeded > 0 && gets.Succeeded > 0);
     }
 
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Hostile)]
     public async Task A_request_flood_unread_responses_and_idle_connections_add_little_latency_for_others()
     {
         var (before, with, grown) = await MeasureAsync(Product.Store);
@@ -75,7 +75,8 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         Assert.EndsWith(" s", read, StringComparison.Ordinal);
     }
 
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Hostile)]
     public Task Etcd_is_measured_under_the_same_attack_for_comparison() => MeasureAsync(Product.Etcd);
 
     /// <summary>
@@ -104,7 +105,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         {
             baseline.Add(RunNormalLoad(member, Round));
             using var stop = new CancellationTokenSource();
-            using var bad = Attack(member, Environment.GetEnvironmentVariable("HOSTILE_KINDS") ?? AllKinds, 10 * Round);
+            using var bad = Attack(member, AllKinds, 10 * Round);
             var memory = WatchMemoryAsync(member, stop.Token);
             await Task.Delay(TimeSpan.FromSeconds(1), Token);
             underAttack.Add(RunNormalLoad(member, Round));
@@ -184,7 +185,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
                 [
                     "-n",
                     $"{niceness}",
-                    Path.Combine(Binaries.RepositoryRoot, "tests/Benchmarks/bin/Release/net10.0/Benchmarks"),
+                    Repository.Built("tests/Benchmarks", "Benchmarks"),
                     "attack",
                     $"{member.ClientPort}",
                     $"{time.TotalSeconds:F0}",

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -8,22 +6,20 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Flips random bits in random files of a three-member cluster under load. Only one member is corrupted at a time, and
-/// it may be running or stopped. Between flips, the test also restarts and replaces members. BIT_FLIPS sets the number
-/// of flips (default 8), and BIT_FLIP_SEED sets the seed.
+/// it may be running or stopped. Between flips, the test also restarts and replaces members.
 /// </summary>
+[Soak(Shard.Integrity)]
 public sealed class BitFlipTests(ITestOutputHelper output)
 {
-    static readonly int Flips = Setting("BIT_FLIPS", 8);
-    static readonly int Seed = Setting("BIT_FLIP_SEED", Environment.TickCount);
+    static readonly int Flips = Selection.Size(normal: 8, soak: 50);
 
-    readonly Random random = new(Seed);
+    readonly Random random = new(Seeds.One());
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Bit_flips_lose_no_writes_and_every_member_recovers()
     {
-        output.WriteLine($"BIT_FLIP_SEED={Seed}");
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
             3,
@@ -37,10 +33,10 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             // The strict reconfiguration check would delay each replacement by five seconds.
             "--strict-reconfig-check=false"
         );
-        await using var load = new CheckedLoad(cluster, Seed);
+        await using var load = new CheckedLoad(cluster, random.Next());
         try
         {
-            await load.ProgressAsync(20, Token);
+            await load.ProgressAsync(20);
             for (var flip = 1; flip <= Flips; flip++)
             {
                 await CorruptAsync(cluster[random.Next(3)], load);
@@ -51,7 +47,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         }
         catch (Exception e) when (!Token.IsCancellationRequested)
         {
-            Assert.Fail($"BIT_FLIP_SEED={Seed}: {e}\n{cluster.Logs()}");
+            Assert.Fail($"{e}\n{cluster.Logs()}");
         }
         var rebuilds = cluster.Members.Sum(member => member.Log().Split("quarantined corrupt data").Length - 1);
         output.WriteLine($"{Flips} flips, {rebuilds} rebuilds at startup, {load.Acknowledged} acknowledged writes");
@@ -67,7 +63,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         if (random.Next(2) == 0)
         {
             Flip(victim);
-            await load.ProgressAsync(random.Next(1, 60), Token);
+            await load.ProgressAsync(random.Next(1, 60));
             if (random.Next(2) == 0)
                 await load.VerifyAsync(victim, revision: 0, Token);
             await StopAsync(victim);
@@ -88,7 +84,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         await load.VerifyAsync(victim, revision: 0, Token);
         await WaitForCleanScrubAsync(victim);
         await load.VerifyAsync(victim, revision: 0, Token);
-        await load.ProgressAsync(5, Token);
+        await load.ProgressAsync(5);
     }
 
     /// <summary>
@@ -98,12 +94,9 @@ public sealed class BitFlipTests(ITestOutputHelper output)
     static async Task WaitForCleanScrubAsync(MemberProcess member)
     {
         using var http = new HttpClient();
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TimeSpan.FromMinutes(2));
         var url = new Uri($"{member.ClientUrl}/metrics");
         string[] pending = ["\nstorecluster_scrub_passes_total 0\n", "\nstorecluster_state_corrupt 1\n"];
-        while (pending.Any((await http.GetStringAsync(url, timeout.Token)).Contains))
-            await Task.Delay(50, timeout.Token);
+        await Wait.UntilAsync(async () => !pending.Any((await http.GetStringAsync(url, Token)).Contains));
     }
 
     /// <summary>
@@ -143,7 +136,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         var member = cluster[random.Next(3)];
         var id = (await member.StatusAsync(Token)).Header.MemberId;
         await StopAsync(member);
-        await load.ProgressAsync(5, Token);
+        await load.ProgressAsync(5);
         if (replace)
             await ReplaceAsync(cluster, member, id);
         member.Start("--initial-cluster-state=existing");
@@ -188,9 +181,4 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         else
             await member.StopAsync(TimeSpan.FromMinutes(1));
     }
-
-    static int Setting(string name, int defaultValue) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var value)
-            ? value
-            : defaultValue;
 }

@@ -1,14 +1,13 @@
-using System.Diagnostics;
 using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
 /// <summary>Flips one bit in an SST file of a running member.</summary>
+[Soak(Shard.Integrity)]
 public sealed class BitRotTests
 {
     const int ValueBytes = 1 << 20;
@@ -35,7 +34,7 @@ public sealed class BitRotTests
         await CorruptAsync(leader);
 
         behind.Start();
-        await UntilAsync(cluster, async () =>
+        await UntilAsync(async () =>
         {
             var hashes = new HashSet<uint>();
             foreach (var member in cluster.Members)
@@ -67,14 +66,12 @@ public sealed class BitRotTests
             var failure = await Assert.ThrowsAsync<RpcException>(() => backup.ResponseStream.MoveNext(Token));
             Assert.Equal(StatusCode.DataLoss, failure.StatusCode);
         }
-        await UntilAsync(cluster, () =>
+        await UntilAsync(() =>
             Task.FromResult(Directory.GetFiles(member.DataDirectory, "index", SearchOption.AllDirectories).Length > 0)
         );
         member.Kill();
         member.Start();
-        await UntilAsync(cluster, async () =>
-            await StatusOfAsync(member, "/readyz?degraded=true") == HttpStatusCode.OK
-        );
+        await UntilAsync(async () => await StatusOfAsync(member, "/readyz?degraded=true") == HttpStatusCode.OK);
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusOfAsync(member, "/health"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusOfAsync(member, "/readyz"));
@@ -137,20 +134,11 @@ public sealed class BitRotTests
         return response.StatusCode;
     }
 
-    static async Task UntilAsync(LoopbackCluster cluster, Func<Task<bool>> condition)
-    {
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < TimeSpan.FromSeconds(60); await Task.Delay(250, Token))
-        {
-            try
-            {
-                if (await condition())
-                    return;
-            }
-            catch (Exception e) when (e is RpcException or HttpRequestException)
-            {
-                // A member is starting or being rebuilt.
-            }
-        }
-        Assert.Fail($"the cluster did not reach the expected state:\n{cluster.Logs()}");
-    }
+    static Task<bool> UntilAsync(Func<Task<bool>> condition) =>
+        Wait.ForAsync(
+            condition,
+            isMet => isMet,
+            TimeSpan.FromMinutes(1),
+            isTransient: e => e is RpcException or HttpRequestException
+        );
 }

@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -36,16 +35,11 @@ sealed class CheckedLoad : IAsyncDisposable
     /// Waits until the given number of additional writes has been acknowledged. Throws if a client has read incorrect
     /// data.
     /// </summary>
-    public async Task ProgressAsync(int writes, CancellationToken cancellationToken)
+    public async Task ProgressAsync(int writes)
     {
-        var (target, started) = (Acknowledged + writes, Stopwatch.GetTimestamp());
-        while (Acknowledged < target)
-        {
-            foreach (var client in clients.Where(client => client.IsFaulted))
-                await client;
-            Assert.True(Stopwatch.GetElapsedTime(started) < Timeout, "The cluster does not accept writes.");
-            await Task.Delay(10, cancellationToken);
-        }
+        var target = Acknowledged + writes;
+        await Wait.UntilAsync(() => Acknowledged >= target || clients.Any(client => client.IsFaulted), Timeout);
+        await Task.WhenAll(clients.Where(client => client.IsFaulted));
     }
 
     /// <summary>

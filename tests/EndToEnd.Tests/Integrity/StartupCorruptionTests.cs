@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -36,13 +34,13 @@ public sealed class StartupCorruptionTests
         var id = (await victim.StatusAsync(Token)).Header.MemberId;
         foreach (var (name, corrupt) in Faults)
         {
-            await load.ProgressAsync(10, Token);
+            await load.ProgressAsync(10);
             await load.VerifyAsync(victim, revision: 0, Token);
             await victim.StopAsync();
             corrupt(MemberDirectory(victim));
             var logged = victim.Log().Length;
             victim.Start();
-            await WaitForLogAsync(victim, "rebuild completed", logged, name);
+            await victim.WaitForLogAsync("rebuild completed", logged);
             Assert.Empty(Directory.GetDirectories(victim.DataDirectory, "quarantine", SearchOption.AllDirectories));
         }
         await load.VerifyAsync(Token);
@@ -65,7 +63,7 @@ public sealed class StartupCorruptionTests
         // The member must not modify its files while no healthy member is available.
         var before = Contents(victim);
         victim.Start();
-        await WaitForLogAsync(victim, "/CorruptAtStartup\"");
+        await victim.WaitForLogAsync("/CorruptAtStartup\"");
         victim.Kill();
         Assert.Equal(before, Contents(victim));
 
@@ -77,10 +75,9 @@ public sealed class StartupCorruptionTests
             victim.Kill();
             var logged = victim.Log().Length;
             victim.Start($"--listen-metrics-urls={monitoring}");
-            await WaitForLogAsync(victim, "waiting for a quorum of intact members", logged);
+            await victim.WaitForLogAsync("waiting for a quorum of intact members", logged);
         }
-        await WaitForLogAsync(
-            behind,
+        await behind.WaitForLogAsync(
             "is starting a new election",
             behind.Log().LastIndexOf("starting an etcd server", StringComparison.Ordinal)
         );
@@ -119,7 +116,7 @@ public sealed class StartupCorruptionTests
         Directory.Delete(Path.Combine(MemberDirectory(victim), "wal"), recursive: true);
         var logged = victim.Log().Length;
         victim.Start();
-        await WaitForLogAsync(victim, "ready to serve client requests", logged);
+        await victim.WaitForLogAsync("ready to serve client requests", logged);
         using var channel = victim.NewChannel();
         var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new(), cancellationToken: Token);
         Assert.True(status.IsRecovering);
@@ -164,17 +161,4 @@ public sealed class StartupCorruptionTests
             .. Files(MemberDirectory(member), "*")
                 .Select(path => (path, Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))))),
         ];
-
-    static async Task WaitForLogAsync(MemberProcess member, string text, int from = 0, string fault = "")
-    {
-        var started = Stopwatch.GetTimestamp();
-        while (member.Log().IndexOf(text, from, StringComparison.Ordinal) < 0)
-        {
-            Assert.True(
-                member.IsRunning && Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(1),
-                $"{fault}: {member.Name} has not logged \"{text}\":\n{member.LogTail()}"
-            );
-            await Task.Delay(20, Token);
-        }
-    }
 }

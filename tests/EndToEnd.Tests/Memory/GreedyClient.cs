@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 
 namespace EndToEnd.Tests;
 

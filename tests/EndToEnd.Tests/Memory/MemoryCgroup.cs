@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Runtime.Versioning;
-using LocalCluster;
-using Xunit;
 
 namespace EndToEnd.Tests;
 
@@ -30,7 +28,7 @@ sealed class MemoryCgroup : IDisposable
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             Dispose();
-            Assert.Skip($"This test needs permission to create a memory cgroup: {exception.Message}");
+            throw new IOException("Creating a memory cgroup requires root. Run `sudo make test-all`.", exception);
         }
         var swap = IsVersion1 ? "memory.swappiness" : "memory.swap.max";
         if (File.Exists(Path.Combine(path, swap)))

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Xunit;

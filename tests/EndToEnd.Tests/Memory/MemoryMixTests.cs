@@ -1,11 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Runtime.Versioning;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -13,14 +11,15 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Runs random combinations of <see cref="ExtremeLoad"/> patterns against three members in 256 MiB cgroups, while one
-/// member is paused or restarted. MEMORY_SECONDS sets the duration. Set MEMORY_SEED to replay a run.
+/// member is paused or restarted.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
+[Soak(Shard.Memory)]
 public sealed class MemoryMixTests(ITestOutputHelper output)
 {
     const int GreedyClients = 4;
 
-    static readonly TimeSpan Duration = TimeSpan.FromSeconds(Setting("MEMORY_SECONDS") ?? 12);
+    static readonly TimeSpan Duration = TimeSpan.FromSeconds(Selection.Size(normal: 12, soak: 180));
 
     /// <summary>
     /// The maximum duration of one pattern. Short runs switch patterns quickly, so that they cover all of them.
@@ -30,7 +29,7 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     /// <summary>The longest acceptable outage, which allows for a leader election on an overloaded machine.</summary>
     static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(30);
 
-    readonly int seed = Setting("MEMORY_SEED") ?? Random.Shared.Next();
+    readonly int seed = Seeds.One();
     readonly Stopwatch clock = new();
     readonly ConcurrentDictionary<string, int> outcomes = new(StringComparer.Ordinal);
     readonly ConcurrentQueue<string> events = new();
@@ -43,7 +42,6 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     [Fact]
     public async Task No_member_is_OOM_killed_and_a_well_behaved_client_is_still_served()
     {
-        output.WriteLine($"MEMORY_SEED={seed}");
         using MemoryCgroup first = new(256),
             second = new(256),
             third = new(256);
@@ -75,7 +73,7 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
 
         foreach (var (outcome, count) in outcomes.OrderByDescending(each => each.Value))
             output.WriteLine($"{count, 9} {outcome}");
-        var diagnostics = $"MEMORY_SEED={seed}\n{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
+        var diagnostics = $"{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
         Assert.True(cgroups.Sum(cgroup => cgroup.OomKills) == 0, $"A member was OOM-killed. {diagnostics}");
         Assert.True(cluster.Members.All(member => member.IsRunning), $"A member exited. {diagnostics}");
         var exhausted = cluster
@@ -221,7 +219,4 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         await Task.Delay(time, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !end.IsCancellationRequested;
     }
-
-    static int? Setting(string name) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 }

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;

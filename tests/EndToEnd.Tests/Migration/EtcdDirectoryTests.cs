@@ -1,4 +1,3 @@
-using LocalCluster;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -92,6 +91,28 @@ public sealed class EtcdDirectoryTests : IDisposable
         Shell.Run("cp", "-r", $"{cluster[0].DataDirectory}/member/wal", wal).Succeeded();
 
         await AssertOtherProgramFailsAsync(cluster[0], Binaries.Store, $"--wal-dir={wal}");
+    }
+
+    [Fact]
+    public async Task A_directory_is_rejected_if_only_a_copy_of_the_restored_WAL_has_the_writes_of_etcd()
+    {
+        await using var cluster = LoopbackCluster.Create(Product.Etcd, 1);
+        await SaveAsync(Product.Etcd);
+        await SnapshotRestore.RunAsync(cluster, cluster[0], snapshot);
+        var (wal, database) = ($"{cluster.DirectoryPath}/wal", $"{cluster[0].DataDirectory}/member/snap/db");
+        Shell.Run("cp", "-r", $"{cluster[0].DataDirectory}/member/wal", wal).Succeeded();
+        var restored = await File.ReadAllBytesAsync(database, Token);
+        cluster[0].Start($"--wal-dir={wal}");
+        await cluster[0].WaitUntilReadyAsync(Token);
+        cluster[0].Kill();
+        // etcd commits its database periodically, so a kill can leave it as it was restored.
+        await File.WriteAllBytesAsync(database, restored, Token);
+
+        cluster[0].Program = Binaries.Store;
+        cluster[0].Start($"--wal-dir={wal}");
+        await cluster[0].WaitForExitAsync(Limit);
+        Assert.NotEqual(0, cluster[0].ExitCode);
+        Assert.Equal(restored, await File.ReadAllBytesAsync(database, Token));
     }
 
     [Theory]

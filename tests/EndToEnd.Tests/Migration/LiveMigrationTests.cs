@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Xunit;
@@ -27,22 +26,21 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await MigrationTests.FillAsync(etcd[0], seed: 1);
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using var migration = new MigrateProcess(etcd[1], store[0], store.Token);
-        await migration.WaitForOutputAsync("caught up", Token);
+        await migration.WaitForOutputAsync("caught up");
 
         var counting = CountAsync(etcd[0]);
         var filling = FillAsync(etcd[2]);
         // Kill the source member, which breaks the migration's connection.
         etcd[1].Kill();
-        await migration.WaitForOutputAsync("etcd is unreachable", Token);
+        await migration.WaitForOutputAsync("etcd is unreachable");
         etcd[1].Start();
-        await migration.WaitForOutputAsync("etcd is reachable", Token);
-        while (acknowledged < 100)
-            await Task.Delay(20, Token);
+        await migration.WaitForOutputAsync("etcd is reachable");
+        await Wait.UntilAsync(() => acknowledged >= 100);
         // Write enough revisions to make the migration discard its copy of the history that etcd has since compacted.
         for (var i = 0; i < 24; i++)
             await Task.WhenAll(Enumerable.Range(0, 256).Select(n => PutAsync(etcd[0], $"many-{n}", $"{i}")));
         await migration.SwitchAsync();
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         output.WriteLine(migration.Output);
 
         await counting;
@@ -77,7 +75,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
             $"--initial-advertise-peer-urls={etcd[0].PeerUrl}",
             "--switch"
         );
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         store[0].Start();
         await store.WaitUntilReadyAsync(Token);
 
@@ -99,21 +97,21 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using var migration = await MigrateAsRootAsync(etcd, store);
-        await migration.WaitForOutputAsync("caught up", Token);
+        await migration.WaitForOutputAsync("caught up");
         migration.Signal("STOP");
         etcd[0].Kill();
         etcd[0].Start();
         await etcd.WaitUntilReadyAsync(Token);
         await MigrationTests.FillAsync(etcd[0], seed: 2);
         migration.Signal("CONT");
-        await migration.WaitForOutputAsync("etcd compacted", Token);
-        await migration.WaitForOutputAsync("caught up", Token, times: 2);
+        await migration.WaitForOutputAsync("etcd compacted");
+        await migration.WaitForOutputAsync("caught up", times: 2);
 
         var administrator = new Administrator(etcd[0]);
         await administrator.SetUpAsync();
         var before = await administrator.DumpAsync(await administrator.AuthenticateAsync("root", "r"));
         migration.Signal("USR1");
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         Assert.Contains("users or roles changed", migration.Output, StringComparison.Ordinal);
 
         store[0].Start();
@@ -130,21 +128,21 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using (var canceled = new MigrateProcess(etcd[0], store[0], store.Token))
         {
-            await canceled.WaitForOutputAsync("caught up", Token);
+            await canceled.WaitForOutputAsync("caught up");
             canceled.Signal("INT");
-            Assert.Equal(1, await canceled.WaitForExitAsync(Token));
+            Assert.Equal(1, await canceled.WaitForExitAsync());
             Assert.Contains("migration canceled", canceled.Output, StringComparison.Ordinal);
         }
         await PutAsync(etcd[0], "key", "value");
 
         await using (var again = new MigrateProcess(etcd[0], store[0], store.Token, "--switch"))
-            Assert.True(await again.WaitForExitAsync(Token) == 0, again.Output);
+            Assert.True(await again.WaitForExitAsync() == 0, again.Output);
         var rejected = await Assert.ThrowsAsync<RpcException>(() => PutAsync(etcd[0], "key", "late"));
         Assert.Equal("etcdserver: corrupt cluster", rejected.Status.Detail);
 
         await using (var secondMigration = new MigrateProcess(etcd[0], store[0], store.Token))
         {
-            Assert.Equal(1, await secondMigration.WaitForExitAsync(Token));
+            Assert.Equal(1, await secondMigration.WaitForExitAsync());
             Assert.Contains(
                 $"{store[0].DataDirectory} already contains",
                 secondMigration.Output,
@@ -153,7 +151,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         }
         await etcd[0].StopAsync();
         await using var unreachable = new MigrateProcess(etcd[0], store[0], store.Token);
-        Assert.Equal(1, await unreachable.WaitForExitAsync(Token));
+        Assert.Equal(1, await unreachable.WaitForExitAsync());
         Assert.Contains("Connection refused", unreachable.Output, StringComparison.Ordinal);
     }
 
@@ -173,7 +171,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         );
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--switch");
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
     }
 
     /// <summary>etcd 3.4 does not report whether users have changed.</summary>
@@ -190,14 +188,14 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await administrator.SetUpAsync();
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using var migration = await MigrateAsRootAsync(etcd, store);
-        await migration.WaitForOutputAsync("caught up", Token);
+        await migration.WaitForOutputAsync("caught up");
         await administrator.Users.UserChangePasswordAsync(
             new() { Name = "alice", Password = "new" },
             await administrator.AuthenticateAsync("root", "r"),
             cancellationToken: Token
         );
         await migration.SwitchAsync();
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
 
         store[0].Start();
         await store.WaitUntilReadyAsync(Token);
@@ -222,7 +220,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await PutAsync(etcd[0], "key", "value");
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         await using (var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--switch", wal))
-            Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+            Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         await etcd[0].StopAsync();
 
         store[0].Start(wal);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using System.Text;
-using LocalCluster;
+using Xunit;
 
 namespace EndToEnd.Tests;
 
@@ -11,8 +10,7 @@ sealed class MigrateProcess : IAsyncDisposable
 {
     static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
-    readonly Process process;
-    readonly StringBuilder output = new();
+    readonly LoggedProcess process;
 
     public MigrateProcess(MemberProcess etcd, MemberProcess store, string token, params string[] extraFlags)
         : this(etcd, store, token, new Dictionary<string, string>(), extraFlags) { }
@@ -26,54 +24,36 @@ sealed class MigrateProcess : IAsyncDisposable
         params string[] extraFlags
     )
     {
-        process = new()
-        {
-            StartInfo = new(
+        // A shell makes its background jobs ignore SIGINT, which the migration would inherit.
+        var start = new ProcessStartInfo(
+            "env",
+            [
+                "--default-signal=INT",
                 Binaries.Store,
-                [
-                    "migrate",
-                    $"--from={etcd.ClientUrl}",
-                    $"--data-dir={store.DataDirectory}",
-                    $"--name={store.Name}",
-                    $"--initial-advertise-peer-urls={store.PeerUrl}",
-                    $"--initial-cluster-token={token}",
-                    .. extraFlags,
-                ]
-            )
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            },
+                "migrate",
+                $"--from={etcd.ClientUrl}",
+                $"--data-dir={store.DataDirectory}",
+                $"--name={store.Name}",
+                $"--initial-advertise-peer-urls={store.PeerUrl}",
+                $"--initial-cluster-token={token}",
+                .. extraFlags,
+            ]
+        )
+        {
+            RedirectStandardInput = true,
         };
         foreach (var (name, value) in environment)
-            process.StartInfo.Environment[name] = value;
-        process.OutputDataReceived += (_, line) => AppendLine(line.Data);
-        process.ErrorDataReceived += (_, line) => AppendLine(line.Data);
-        process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+            start.Environment[name] = value;
+        process = new("store migrate", start);
     }
 
-    public string Output
-    {
-        get
-        {
-            lock (output)
-                return output.ToString();
-        }
-    }
+    public string Output => process.Log;
 
     /// <param name="times">The number of times that the text must appear in the output.</param>
-    public async Task WaitForOutputAsync(string text, CancellationToken cancellationToken, int times = 1)
+    public async Task WaitForOutputAsync(string text, int times = 1)
     {
-        var began = Stopwatch.StartNew();
-        while (Output.Split(text).Length <= times)
-        {
-            if (process.HasExited || began.Elapsed > WaitTimeout)
-                throw new TimeoutException($"store migrate did not print '{text}'. Output:\n{Output}");
-            await Task.Delay(20, cancellationToken);
-        }
+        await Wait.UntilAsync(() => Output.Split(text).Length > times || !process.IsRunning, WaitTimeout, text);
+        Assert.True(Output.Split(text).Length > times, $"store migrate did not print '{text}'. Output:\n{Output}");
     }
 
     /// <summary>
@@ -83,7 +63,7 @@ sealed class MigrateProcess : IAsyncDisposable
     {
         try
         {
-            await process.StandardInput.WriteLineAsync();
+            await process.Input.WriteLineAsync();
         }
         catch (IOException) { }
     }
@@ -93,23 +73,11 @@ sealed class MigrateProcess : IAsyncDisposable
         Shell.Run("kill", $"-{signal}", process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture));
 
     /// <summary>Waits for the process to exit and returns its exit code.</summary>
-    public async Task<int> WaitForExitAsync(CancellationToken cancellationToken)
-    {
-        await process.WaitForExitAsync(cancellationToken).WaitAsync(WaitTimeout, cancellationToken);
-        return process.ExitCode;
-    }
+    public Task<int> WaitForExitAsync() => process.WaitForExitAsync(WaitTimeout);
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        if (!process.HasExited)
-            process.Kill();
-        await process.WaitForExitAsync();
         process.Dispose();
-    }
-
-    void AppendLine(string? line)
-    {
-        lock (output)
-            output.Append(line).Append('\n');
+        return ValueTask.CompletedTask;
     }
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

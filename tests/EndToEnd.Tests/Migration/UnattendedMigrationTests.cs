@@ -1,5 +1,4 @@
 using System.Text.Json;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -47,10 +46,10 @@ public sealed class UnattendedMigrationTests : IDisposable
         Assert.Contains("--switch-file cannot be read", migration.Output, StringComparison.Ordinal);
         Directory.Delete(SwitchFile);
         await File.WriteAllTextAsync(SwitchFile, "true", Token);
-        Assert.True(await migration.WaitForExitAsync(Token) == 0, migration.Output);
+        Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         // Simulate the kubelet restarting the pod's containers.
         await using (var again = StartMigration(etcd, store))
-            Assert.True(await again.WaitForExitAsync(Token) == 0, again.Output);
+            Assert.True(await again.WaitForExitAsync() == 0, again.Output);
         store[0].Start();
         await store.WaitUntilReadyAsync(Token);
         var after = new Administrator(store[0]);
@@ -97,31 +96,14 @@ public sealed class UnattendedMigrationTests : IDisposable
         );
 
     /// <param name="wanted">The expected value, or an empty string if the field must be absent.</param>
-    async Task WaitForStatusAsync(string field, string wanted)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(WaitTimeout);
-        var body = "";
-        while (true)
-        {
-            try
-            {
-                body = await http.GetStringAsync(status, timeout.Token);
-                using var report = JsonDocument.Parse(body);
-                if ((report.RootElement.TryGetProperty(field, out var value) ? value.ToString() : "") == wanted)
-                    return;
-            }
-            catch (HttpRequestException)
-            {
-                // The status server is not listening yet.
-            }
-            catch (OperationCanceledException) when (!Token.IsCancellationRequested)
-            {
-                Assert.Fail($"{field} did not become '{wanted}': {body}");
-            }
-            await Task.Delay(50, CancellationToken.None);
-        }
-    }
+    Task<JsonElement> WaitForStatusAsync(string field, string wanted) =>
+        Wait.ForAsync(
+            async () => JsonElement.Parse(await http.GetStringAsync(status, Token)),
+            report => (report.TryGetProperty(field, out var value) ? value.ToString() : "") == wanted,
+            WaitTimeout,
+            $"{field} is '{wanted}'",
+            isTransient: failure => failure is HttpRequestException
+        );
 
     static Google.Protobuf.ByteString Text(string text) => Google.Protobuf.ByteString.CopyFromUtf8(text);
 }

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 

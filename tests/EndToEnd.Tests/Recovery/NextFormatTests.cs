@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using DowngradeAction = Store.Protocol.Etcdserverpb.DowngradeRequest.Types.DowngradeAction;
@@ -10,6 +9,7 @@ namespace EndToEnd.Tests;
 /// Performs rolling updates and rollbacks between two builds while clients write. The newer build supports the next
 /// version of the on-disk state format.
 /// </summary>
+[Soak(Shard.Migration)]
 public sealed class NextFormatTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -79,8 +79,7 @@ public sealed class NextFormatTests
             await RestartWithAsync(member, Binaries.Store);
 
         // The downgrade completes automatically when the last member starts with version 3.7.
-        for (var attempt = 0; attempt < 300 && (await DowngradeStatusAsync(cluster[0])).Enabled; attempt++)
-            await Task.Delay(100, Token);
+        await Wait.UntilAsync(async () => !(await DowngradeStatusAsync(cluster[0])).Enabled, TimeSpan.FromSeconds(30));
         Assert.Equal((false, ""), await DowngradeStatusAsync(cluster[0]));
         Assert.Equal(
             "etcdserver: no inflight downgrade job",
@@ -127,20 +126,11 @@ public sealed class NextFormatTests
     {
         using var http = new HttpClient();
         foreach (var member in cluster.Members)
-        {
-            var body = "";
-            for (
-                var attempt = 0;
-                attempt < 300 && !body.Contains($"\"etcdcluster\":\"{expected}\"", StringComparison.Ordinal);
-                attempt++
-            )
-            {
-                if (attempt > 0)
-                    await Task.Delay(100, Token);
-                body = await http.GetStringAsync(member.ClientUrl + "/version", Token);
-            }
-            Assert.Contains($"\"etcdcluster\":\"{expected}\"", body, StringComparison.Ordinal);
-        }
+            await Wait.ForAsync(
+                () => http.GetStringAsync(member.ClientUrl + "/version", Token),
+                body => body.Contains($"\"etcdcluster\":\"{expected}\"", StringComparison.Ordinal),
+                TimeSpan.FromSeconds(30)
+            );
     }
 
     /// <summary>Sends sequential puts to the members in turn, and returns the number of acknowledged puts.</summary>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -106,7 +105,7 @@ public sealed partial class RecoverTests
             member.Kill();
         Directory.Delete(wiped.DataDirectory, recursive: true);
         wiped.Start();
-        await WaitForAsync(() => File.Exists(Path.Combine(wiped.DataDirectory, "member", "peers")));
+        await Wait.UntilAsync(() => File.Exists(Path.Combine(wiped.DataDirectory, "member", "peers")));
         intact.Start();
         await wiped.WaitForExitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(10, wiped.ExitCode);
@@ -117,7 +116,7 @@ public sealed partial class RecoverTests
         await using (var file = File.OpenWrite(Directory.GetFiles(wal, "*.wal").Single()))
             file.Write("damage"u8);
         recovering.Start();
-        await WaitForAsync(() => Directory.GetFiles(wal, "*.wal", SearchOption.AllDirectories).Length > 1);
+        await Wait.UntilAsync(() => Directory.GetFiles(wal, "*.wal", SearchOption.AllDirectories).Length > 1);
         recovering.Kill();
         intact.Kill();
 
@@ -136,12 +135,6 @@ public sealed partial class RecoverTests
     static string Inspect(MemberProcess member) =>
         Shell.Run(Binaries.Store, "inspect", "--data-dir", member.DataDirectory).Succeeded().Output;
 
-    static async Task WaitForAsync(Func<bool> condition)
-    {
-        for (var waited = Stopwatch.StartNew(); !condition(); await Task.Delay(50, Token))
-            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(60), "timed out waiting for the member's files");
-    }
-
     [GeneratedRegex(@"revision (?<revision>\d+), \d+ keys")]
     private static partial Regex ReportedState();
 
@@ -155,19 +148,12 @@ public sealed partial class RecoverTests
     /// </summary>
     static async Task<long> LastWriteAsync(MemberProcess member)
     {
-        while (true)
-        {
-            try
-            {
-                if (await member.StatusAsync(Token) is { Leader: 0 } status)
-                    return status.LastWriteMs;
-            }
-            catch (Grpc.Core.RpcException) when (!Token.IsCancellationRequested && member.IsRunning)
-            {
-                // The member is still starting.
-            }
-            await Task.Delay(50, Token);
-        }
+        var status = await Wait.ForAsync(
+            () => member.StatusAsync(Token),
+            each => each.Leader == 0,
+            isTransient: failure => failure is Grpc.Core.RpcException && member.IsRunning
+        );
+        return status.LastWriteMs;
     }
 
     static async Task AssertServesAloneAsync(MemberProcess member, int keys)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -36,8 +35,7 @@ public sealed partial class RestartTests
             standalone = Min(standalone, await StartAsync(singleMember[0]));
             var failures = await FailuresAsync(leader);
             Assert.Equal(0, await follower.StopAsync());
-            while (await FailuresAsync(leader) < failures + FailuresUntilLongBackoff)
-                await Task.Delay(50, Token);
+            await Wait.UntilAsync(async () => await FailuresAsync(leader) >= failures + FailuresUntilLongBackoff);
             inCluster = Min(inCluster, await StartAsync(follower));
         }
         TestContext.Current.TestOutputHelper?.WriteLine($"standalone: {standalone}, in a cluster: {inCluster}");
@@ -62,20 +60,12 @@ public sealed partial class RestartTests
         using var http = new HttpClient();
         var started = Stopwatch.GetTimestamp();
         member.Start();
-        while (true)
-        {
-            try
-            {
-                using var response = await http.GetAsync(member.ClientUrl + "/readyz", Token);
-                if (response.IsSuccessStatusCode)
-                    return Stopwatch.GetElapsedTime(started);
-            }
-            catch (HttpRequestException)
-            {
-                // The member is not listening yet.
-            }
-            await Task.Delay(10, Token);
-        }
+        await Wait.ForAsync(
+            () => http.GetAsync(member.ClientUrl + "/readyz", Token),
+            response => response.IsSuccessStatusCode,
+            isTransient: failure => failure is HttpRequestException
+        );
+        return Stopwatch.GetElapsedTime(started);
     }
 
     static async Task<double> FailuresAsync(MemberProcess leader)

@@ -1,13 +1,11 @@
-using System.Globalization;
 using System.Net;
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
 
 /// <summary>
 /// Repeatedly rotates all client and peer certificates and CAs of three real members while clients write, read and
-/// watch. TLS_ROTATIONS sets the number of rotations (default 8).
+/// watch.
 /// </summary>
 public sealed class CertificateRotationTests(ITestOutputHelper output)
 {
@@ -17,14 +15,7 @@ public sealed class CertificateRotationTests(ITestOutputHelper output)
     /// </summary>
     const int RestartEvery = 6;
 
-    static readonly int Rotations = int.TryParse(
-        Environment.GetEnvironmentVariable("TLS_ROTATIONS"),
-        NumberStyles.None,
-        CultureInfo.InvariantCulture,
-        out var count
-    )
-        ? count
-        : 8;
+    static readonly int Rotations = Selection.Size(normal: 8, soak: 30);
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

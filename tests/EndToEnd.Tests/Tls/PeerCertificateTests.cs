@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace EndToEnd.Tests;
@@ -95,21 +94,9 @@ public sealed class PeerCertificateTests
     /// Waits for a log line that contains all of the given strings. Log lines appear shortly after the events that they
     /// describe.
     /// </summary>
-    internal static async Task WaitForLogAsync(MemberProcess member, params string[] fragments)
-    {
-        var deadline = DateTime.UtcNow.AddSeconds(60);
-        while (
-            !member
-                .Log()
-                .Split('\n')
-                .Any(line => fragments.All(fragment => line.Contains(fragment, StringComparison.Ordinal)))
-        )
-        {
-            Assert.True(
-                DateTime.UtcNow < deadline,
-                $"{member.Name} never logged: {string.Join(" … ", fragments)}\n{member.LogTail()}"
-            );
-            await Task.Delay(50, Cancellation);
-        }
-    }
+    internal static Task WaitForLogAsync(MemberProcess member, params string[] fragments) =>
+        Wait.UntilAsync(
+            () => member.Log().Split('\n').Any(line => fragments.All(line.Contains)),
+            description: $"{member.Name} logs: {string.Join(" … ", fragments)}"
+        );
 }

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -45,14 +43,14 @@ sealed class SteadyLoad : IAsyncDisposable
     public async Task WaitForAllClientsAsync()
     {
         var before = rounds.Select((_, n) => Interlocked.Read(ref rounds[n])).ToArray();
-        var started = Stopwatch.GetTimestamp();
-        while (before.Where((count, n) => Interlocked.Read(ref rounds[n]) < count + 2).Any())
-        {
-            foreach (var worker in workers.Where(worker => worker.IsFaulted))
-                await worker;
-            Assert.True(Stopwatch.GetElapsedTime(started) < StepTimeout, "a client has stopped making progress");
-            await Task.Delay(5, stopping.Token);
-        }
+        await Wait.UntilAsync(
+            () =>
+                workers.Any(worker => worker.IsFaulted)
+                || !before.Where((count, n) => Interlocked.Read(ref rounds[n]) < count + 2).Any(),
+            StepTimeout,
+            "every client makes progress"
+        );
+        await Task.WhenAll(workers.Where(worker => worker.IsFaulted));
     }
 
     /// <returns>
@@ -131,13 +129,7 @@ sealed class SteadyLoad : IAsyncDisposable
 
         public async Task AssertEventCountAsync(long count)
         {
-            var started = Stopwatch.GetTimestamp();
-            while (
-                Interlocked.Read(ref seen) < count
-                && !reading.IsCompleted
-                && Stopwatch.GetElapsedTime(started) < StepTimeout
-            )
-                await Task.Delay(20);
+            await Wait.UntilAsync(() => Interlocked.Read(ref seen) >= count || reading.IsCompleted, StepTimeout);
             Assert.Equal(count, Interlocked.Read(ref seen));
             if (reading.IsCompleted)
                 await reading;

@@ -19,6 +19,7 @@ namespace Operator.Tests;
 /// Tests health assessment by GitOps tools. Helm and Flux use the kstatus rules, and Argo CD uses the bundled Lua
 /// script.
 /// </summary>
+[Tier2]
 public sealed class HealthTests
 {
     static readonly (string Argo, string Kstatus) Done = ("Healthy", "Current");
@@ -276,15 +277,11 @@ public sealed class HealthTests
 
     static string Lua(JsonObject item)
     {
-        var program = (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Select(directory => Path.Combine(directory, "lua5.4"))
-            .FirstOrDefault(File.Exists);
-        Assert.SkipUnless(program is not null, "lua5.4 is not installed");
+        Prerequisite.RequireTier2("Lua");
         var script = File.ReadAllText(Repository.At("operator", "integrations", "argo-cd-health.lua"));
-        using var process = Process.Start(
-            new ProcessStartInfo(program!, "-") { RedirectStandardInput = true, RedirectStandardOutput = true }
-        )!;
+        using var process = Shell.Start(
+            new ProcessStartInfo("lua5.4", "-") { RedirectStandardInput = true, RedirectStandardOutput = true }
+        );
         process.StandardInput.Write(
             $"obj = {Literal(item)}\nlocal function health()\n{script}\nend\nlocal h ="
                 + " health()\nassert(h.message)\nprint(h.status)"

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json.Nodes;
-using LocalCluster;
 using Operator.Api;
 using Operator.Controller.Crds;
 using Operator.Controller.Instrumentation;
@@ -15,7 +14,7 @@ namespace Operator.Tests;
 /// </summary>
 public sealed class ReferenceTests
 {
-    const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests -- -class '*ReferenceTests'";
+    const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests -- --filter ReferenceTests";
 
     [Fact]
     public void The_operator_reference_is_up_to_date()

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -12,6 +11,7 @@ namespace Operator.Tests;
 /// Tests the chart as Helm renders it. The output is parsed strictly, so an unknown field or a wrong type fails the
 /// test. The tests are skipped if helm is not installed.
 /// </summary>
+[Tier2]
 public sealed class ChartTests
 {
     [Fact]
@@ -416,22 +416,7 @@ public sealed class ChartTests
 
     static async Task<(int Code, string Output, string Error)> HelmAsync(params string[] arguments)
     {
-        Assert.SkipUnless(Helm is not null, "helm is not installed; see https://helm.sh/docs/intro/install");
-        var start = new ProcessStartInfo(Helm!, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var process = Process.Start(start)!;
-        var output = process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var error = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (process.ExitCode, await output, await error);
+        var result = await Helm.TryAsync(arguments);
+        return (result.ExitCode, result.Output, result.Error);
     }
-
-    static string? Helm =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Select(directory => Path.Combine(directory, "helm"))
-            .FirstOrDefault(File.Exists);
 }

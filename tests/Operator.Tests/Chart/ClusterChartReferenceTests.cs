@@ -32,8 +32,8 @@ public sealed partial class ClusterChartReferenceTests
             File.WriteAllText(path, expected);
         Assert.True(
             File.ReadAllText(path) == expected,
-            $"{path} is out of date: run UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests -- -class"
-                + " '*ReferenceTests'"
+            $"{path} is out of date: run UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests --"
+                + " --filter ReferenceTests"
         );
     }
 

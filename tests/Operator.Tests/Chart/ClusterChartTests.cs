@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Xunit;
 using static Operator.Tests.ClusterChart;
 
 namespace Operator.Tests;
 
 /// <summary>Tests the store-cluster chart as Helm renders it, on its own and as a dependency.</summary>
+[Tier2]
 public sealed partial class ClusterChartTests
 {
     const string Backup = "backup: {target: {volume: {claimName: backups} }, unencrypted: true}";

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -10,6 +9,7 @@ namespace Operator.Tests;
 /// Verifies the chart's alerting rules, runbook links and Grafana dashboards. Some tests require promtool and are
 /// skipped if it is not installed. Debian ships promtool in its Prometheus packages.
 /// </summary>
+[Tier2]
 public sealed partial class MonitoringTests
 {
     const string Runbooks = "operator/docs/runbooks.md";
@@ -182,22 +182,9 @@ public sealed partial class MonitoringTests
 
     static async Task<string> PromtoolAsync(params string[] arguments)
     {
-        Assert.SkipUnless(Promtool is not null, "promtool is not installed; install Prometheus");
-        using var process = Process.Start(
-            new ProcessStartInfo(Promtool!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
-        )!;
-        var output = process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var error = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.True(process.ExitCode == 0, await output + await error);
-        return await output;
+        Prerequisite.RequireTier2("promtool");
+        return (await Shell.RunAsync("promtool", arguments, null, TimeSpan.FromMinutes(5))).Succeeded().Output;
     }
-
-    static string? Promtool =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Select(directory => Path.Combine(directory, "promtool"))
-            .FirstOrDefault(File.Exists);
 
     [GeneratedRegex(@"^```\n(scrape_configs:.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex ScrapeBlock();

@@ -190,7 +190,7 @@ public sealed partial class RoleTests
             networkPolicies: true
         );
         var running = caches.RunAsync(stop.Token);
-        await Eventually.True(() => server.Watches == caches.Reflectors.Count);
+        await Wait.UntilAsync(() => server.Watches == caches.Reflectors.Count);
         await stop.CancelAsync();
         await running;
     }

@@ -12,17 +12,13 @@ namespace Operator.Tests;
 [CollectionDefinition]
 public sealed class ControlPlaneTests : ICollectionFixture<ControlPlane>;
 
-/// <summary>
-/// Creates a dedicated namespace and installs the CRDs on the API server that KUBECONFIG points to. The cluster does
-/// not need to run pods.
-/// </summary>
+/// <summary>Starts a real API server without nodes, and creates the CRDs and a namespace.</summary>
 public sealed class ControlPlane : IAsyncLifetime
 {
-    readonly string? kubeConfig = Environment.GetEnvironmentVariable("KUBECONFIG");
+    /// <summary>The time within which the API server or the operator must reach an expected state.</summary>
+    internal static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>The label that marks the CRDs that these tests created.</summary>
-    const string TestLabel = "storecluster.io/made-by-tests";
-
+    readonly LocalKubernetes kubernetes = new("operator-api", "10.87");
     readonly List<string> namespaces = [];
 
     Kubernetes? client;
@@ -34,42 +30,33 @@ public sealed class ControlPlane : IAsyncLifetime
 
     internal KubeApi Api { get; private set; } = null!;
 
-    public void Require() =>
-        Assert.SkipUnless(kubeConfig is { Length: > 0 }, "requires a Kubernetes API server; set KUBECONFIG");
-
     public async ValueTask InitializeAsync()
     {
-        if (kubeConfig is not { Length: > 0 })
-            return;
-        var configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeConfig);
+        await kubernetes.StartAsync(nodes: 0);
+        await kubernetes.UseAsDefaultAsync();
+        var configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(kubernetes.Kubeconfig);
         client = new Kubernetes(configuration);
         Api = KubeApi.Connect(configuration);
         await client.CoreV1.CreateNamespaceAsync(new V1Namespace { Metadata = new V1ObjectMeta { Name = Namespace } });
         foreach (var (_, yaml) in CrdFiles.All)
             await InstallCrdAsync(yaml);
-        await UntilAsync("the CRDs are served", async () =>
-            (await Api.ListAsync<StoreCluster>(Namespace, null, null, CancellationToken.None)).Error is null
-            && (await Api.ListAsync<StoreBackup>(Namespace, null, null, CancellationToken.None)).Error is null
-            && (await Api.ListAsync<StoreBackupSchedule>(Namespace, null, null, CancellationToken.None)).Error is null
-            && (await Api.ListAsync<StoreRestore>(Namespace, null, null, CancellationToken.None)).Error is null
-            && (await Api.ListAsync<StoreTenant>(Namespace, null, null, CancellationToken.None)).Error is null
+        await Wait.UntilAsync(
+            async () =>
+                (await Api.ListAsync<StoreCluster>(Namespace, null, null, CancellationToken.None)).Error is null
+                && (await Api.ListAsync<StoreBackup>(Namespace, null, null, CancellationToken.None)).Error is null
+                && (await Api.ListAsync<StoreBackupSchedule>(Namespace, null, null, CancellationToken.None)).Error
+                    is null
+                && (await Api.ListAsync<StoreRestore>(Namespace, null, null, CancellationToken.None)).Error is null
+                && (await Api.ListAsync<StoreTenant>(Namespace, null, null, CancellationToken.None)).Error is null,
+            ControlPlane.Timeout,
+            "the CRDs are served"
         );
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (client is null)
-            return;
-        foreach (var name in namespaces.Append(Namespace))
-            await client.CoreV1.DeleteNamespaceAsync(name);
-        // Delete only the CRDs that the tests created, because an installed operator needs the others.
-        foreach (
-            var definition in (
-                await client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: TestLabel)
-            ).Items
-        )
-            await client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition.Metadata.Name);
-        client.Dispose();
+        client?.Dispose();
+        await kubernetes.DisposeAsync();
     }
 
     /// <summary>Creates an empty namespace for an operator that must not see the objects of other tests.</summary>
@@ -81,44 +68,40 @@ public sealed class ControlPlane : IAsyncLifetime
         return name;
     }
 
-    /// <summary>
-    /// Installs a CRD for the duration of the tests. If a killed test run left the CRD behind, it is replaced, because
-    /// it may be outdated. If the CRD exists but was not created by the tests, it is left unchanged.
-    /// </summary>
-    internal async Task InstallCrdAsync(string yaml)
+    /// <summary>Installs a CRD unless it exists. If it is being deleted, waits and installs it again.</summary>
+    internal Task InstallCrdAsync(string yaml)
     {
         var wanted = KubernetesYaml.Deserialize<V1CustomResourceDefinition>(yaml);
-        wanted.Metadata.Labels = new Dictionary<string, string> { [TestLabel] = "true" };
-        await UntilAsync($"CRD {wanted.Metadata.Name} is installed", async () =>
-        {
-            var created = await Api.CreateAsync(wanted, CancellationToken.None);
-            if (created.Error is not { } error)
-                return true;
-            Assert.True(error.Conflict, $"{wanted.Metadata.Name}: {error}");
-            var existing = (await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.FirstOrDefault(
-                other => other.Metadata.Name == wanted.Metadata.Name
-            );
-            if (existing is not { Metadata.DeletionTimestamp: null })
-                return false;
-            if (existing.Metadata.Labels?.ContainsKey(TestLabel) != true)
-                return true;
-            wanted.Metadata.ResourceVersion = existing.Metadata.ResourceVersion;
-            var replaced = await Api.ReplaceAsync(wanted, CancellationToken.None);
-            wanted.Metadata.ResourceVersion = null;
-            return replaced.Error is null;
-        });
+        return Wait.UntilAsync(
+            async () =>
+            {
+                if ((await Api.CreateAsync(wanted, CancellationToken.None)).Error is not { } error)
+                    return true;
+                Assert.True(error.Conflict, $"{wanted.Metadata.Name}: {error}");
+                return (await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.Any(existing =>
+                    existing.Metadata.Name == wanted.Metadata.Name && existing.Metadata.DeletionTimestamp is null
+                );
+            },
+            ControlPlane.Timeout,
+            $"CRD {wanted.Metadata.Name} is installed"
+        );
     }
 
     /// <summary>Deletes a CRD if a killed test run left it behind.</summary>
-    internal Task DeleteLeftoverCrdAsync(string definition) => UntilAsync($"CRD {definition} is deleted", async () =>
-        {
-            var leftover = (
-                await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: TestLabel)
-            ).Items.FirstOrDefault(created => created.Metadata.Name == definition);
-            if (leftover is { Metadata.DeletionTimestamp: null })
-                await Client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition);
-            return leftover is null;
-        });
+    internal Task DeleteLeftoverCrdAsync(string definition) =>
+        Wait.UntilAsync(
+            async () =>
+            {
+                var leftover = (await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.FirstOrDefault(
+                    created => created.Metadata.Name == definition
+                );
+                if (leftover is { Metadata.DeletionTimestamp: null })
+                    await Client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition);
+                return leftover is null;
+            },
+            ControlPlane.Timeout,
+            $"CRD {definition} is deleted"
+        );
 
     internal async Task<StoreCluster> CreateAsync(string name, StoreClusterSpec spec)
     {
@@ -187,30 +170,5 @@ public sealed class ControlPlane : IAsyncLifetime
                 .Select(item => $"{item.GetType().Name} {item.Metadata.Name} {item.Metadata.ResourceVersion}")
                 .Order(StringComparer.Ordinal),
         ];
-    }
-
-    internal static Task UntilAsync(string description, Func<Task<bool>> condition, int seconds = 300) =>
-        UntilAsync(description, async () => await condition() ? null : "", seconds);
-
-    /// <summary>Polls a condition until it is met.</summary>
-    /// <param name="check">
-    /// Returns <c>null</c> if the condition is met, and otherwise details for the failure message.
-    /// </param>
-    internal static async Task UntilAsync(
-        string description,
-        Func<Task<string?>> check,
-        int seconds = 300,
-        int pauseMilliseconds = 100
-    )
-    {
-        for (
-            var deadline = DateTime.UtcNow.AddSeconds(seconds);
-            await check() is { } details;
-            await Task.Delay(pauseMilliseconds, TestContext.Current.CancellationToken)
-        )
-            Assert.True(
-                DateTime.UtcNow < deadline,
-                $"timed out after {seconds} s waiting until {description}\n{details}"
-            );
     }
 }

@@ -7,6 +7,7 @@ namespace Operator.Tests;
 
 /// <summary>Tests which manifests a real API server accepts and rejects with the generated CRDs.</summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesAdmissionTests(ControlPlane plane)
 {
     readonly Manifests manifests = new(plane, plane.Namespace);
@@ -20,7 +21,6 @@ public sealed class KubernetesAdmissionTests(ControlPlane plane)
     [MemberData(nameof(Cases))]
     public async Task A_manifest_is_accepted_or_rejected_with_the_field_and_the_remedy(string json)
     {
-        plane.Require();
         var expected = AdmissionCase.Parse(json);
         var error = await ErrorOfAsync(expected);
         if (expected.Rejected is null)
@@ -33,7 +33,6 @@ public sealed class KubernetesAdmissionTests(ControlPlane plane)
     [MemberData(nameof(Samples))]
     public async Task Every_sample_is_accepted(string file)
     {
-        plane.Require();
         var customResources = File.ReadAllText(Repository.At("crds", "examples", file))
             .Split("---\n")
             .Select(Yaml.Read<JsonObject>)
@@ -48,7 +47,6 @@ public sealed class KubernetesAdmissionTests(ControlPlane plane)
     [Fact]
     public async Task No_other_version_is_served_that_could_bypass_validation()
     {
-        plane.Require();
         var groups = await plane.Client.Apis.GetAPIVersionsAsync(TestContext.Current.CancellationToken);
         var versions = groups.Groups.Single(group => group.Name == "storecluster.io").Versions;
         Assert.Equal(StoreCluster.ApiVersionText, Assert.Single(versions).GroupVersion);

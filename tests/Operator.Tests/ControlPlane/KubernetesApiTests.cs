@@ -11,6 +11,7 @@ namespace Operator.Tests;
 
 /// <summary>Verifies the API server behavior that the operator relies on against a real API server.</summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesApiTests(ControlPlane plane)
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -18,7 +19,6 @@ public sealed class KubernetesApiTests(ControlPlane plane)
     [Fact]
     public async Task Apply_is_idempotent_and_removes_omitted_fields_but_keeps_fields_of_other_managers()
     {
-        plane.Require();
         V1Service Rendered(params string[] annotations) =>
             new()
             {
@@ -61,7 +61,6 @@ public sealed class KubernetesApiTests(ControlPlane plane)
     [Fact]
     public async Task A_status_update_does_not_change_the_spec_and_fails_on_a_stale_resource_version()
     {
-        plane.Require();
         var created = await plane.CreateAsync("judged", new StoreClusterSpec { Replicas = 3 });
         var changed = created with
         {
@@ -86,7 +85,6 @@ public sealed class KubernetesApiTests(ControlPlane plane)
     [Fact]
     public async Task The_scale_subresource_writes_replicas_and_reads_the_selector()
     {
-        plane.Require();
         var created = await plane.CreateAsync("scaled", new StoreClusterSpec { Replicas = 3 });
         await plane.Api.ReplaceStatusAsync(
             created with
@@ -112,7 +110,6 @@ public sealed class KubernetesApiTests(ControlPlane plane)
     [Fact]
     public async Task A_spec_that_violates_the_schema_is_rejected_with_the_field_name()
     {
-        plane.Require();
         var rejected = await plane.Api.CreateAsync(
             new StoreCluster
             {
@@ -128,7 +125,6 @@ public sealed class KubernetesApiTests(ControlPlane plane)
     [Fact]
     public async Task A_reflector_observes_objects_that_other_clients_create_and_delete()
     {
-        plane.Require();
         var store = new ObjectCache<V1ConfigMap>(map => new ObjectKey(
             map.Metadata.NamespaceProperty,
             map.Metadata.Name
@@ -151,13 +147,13 @@ public sealed class KubernetesApiTests(ControlPlane plane)
             plane.Namespace,
             cancellationToken: Cancellation
         );
-        await Eventually.True(() => store.Get(key) is not null);
+        await Wait.UntilAsync(() => store.Get(key) is not null);
         await plane.Client.CoreV1.DeleteNamespacedConfigMapAsync(
             "followed",
             plane.Namespace,
             cancellationToken: Cancellation
         );
-        await Eventually.True(() => store.Get(key) is null);
+        await Wait.UntilAsync(() => store.Get(key) is null);
         await stop.CancelAsync();
         await running;
     }

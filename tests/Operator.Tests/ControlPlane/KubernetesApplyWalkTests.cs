@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Operator.Api;
 using Xunit;
@@ -6,10 +5,11 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Runs random sequences of server-side applies on a real API server while the operator writes the status. APPLY_WALKS
-/// sets the number of sequences, and APPLY_WALK_SEED sets the seed of the first one.
+/// Runs random sequences of server-side applies on a real API server while the operator writes the status.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
+[AlsoInSoak(Shard.OperatorApi)]
 public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelper output)
 {
     const int Steps = 40;
@@ -23,16 +23,15 @@ public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelp
     [Fact]
     public async Task After_every_apply_the_stored_spec_equals_the_manifest_plus_defaults()
     {
-        plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
         await using var process = new OperatorProcess("one", @namespace);
-        foreach (var seed in Enumerable.Range(Setting("APPLY_WALK_SEED", 1), Setting("APPLY_WALKS", 2)))
+        foreach (var seed in Seeds.For(fixedCount: 0, newCount: 2, soakCount: 20))
             await WalkAsync(seed, new Manifests(plane, @namespace), process);
     }
 
     async Task WalkAsync(int seed, Manifests manifests, OperatorProcess process)
     {
-        output.WriteLine($"replay with APPLY_WALK_SEED={seed} APPLY_WALKS=1");
+        output.WriteLine(Seeds.Replay(seed));
         var edits = new ManifestEdits(new Random(seed));
         JsonObject Manifest(JsonObject spec) => Manifests.Of(nameof(StoreCluster), $"walk{seed}", spec);
         var (current, applied) = (new JsonObject(), 0);
@@ -63,7 +62,4 @@ public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelp
         Assert.True(applied >= Steps / 4, $"only {applied} of {Steps} edits were accepted");
         await manifests.DeleteAsync(Manifest(current));
     }
-
-    static int Setting(string variable, int fallback) =>
-        int.Parse(Environment.GetEnvironmentVariable(variable) ?? $"{fallback}", CultureInfo.InvariantCulture);
 }

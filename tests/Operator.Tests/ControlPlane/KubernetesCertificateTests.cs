@@ -14,6 +14,7 @@ namespace Operator.Tests;
 /// it controls when certificates are issued.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesCertificateTests(ControlPlane plane)
 {
     const string Name = "signed";
@@ -52,7 +53,6 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
     [Fact]
     public async Task Certificates_are_created_awaited_updated_and_deleted_with_their_StoreCluster()
     {
-        plane.Require();
         await plane.DeleteLeftoverCrdAsync("certificates.cert-manager.io");
         await using var process = new OperatorProcess("one", plane.Namespace);
         var created = await plane.CreateAsync(Name, Spec);
@@ -65,8 +65,10 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             )
         );
         await WaitForConditionAsync("CertificatePending", $"Certificate {SecretNames.Operator(Name)};");
-        await ControlPlane.UntilAsync("the operator and application Certificates exist", async () =>
-            (await CertificatesAsync()).Count >= 2
+        await Wait.UntilAsync(
+            async () => (await CertificatesAsync()).Count >= 2,
+            ControlPlane.Timeout,
+            "the operator and application Certificates exist"
         );
         var first = (await CertificatesAsync()).Single(certificate =>
             certificate.Metadata.Name == SecretNames.Operator(Name)
@@ -83,16 +85,24 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
         await SetReadyConditionAsync(first, "False", "IssuerNotFound", "Issuer corporate not found");
         await WaitForConditionAsync("CertificatePending", "IssuerNotFound: Issuer corporate not found");
 
-        await ControlPlane.UntilAsync("all Certificates are issued, including the member's", async () =>
-        {
-            foreach (var certificate in await CertificatesAsync())
-                await SignAsync(certificate);
-            return (await CertificatesAsync()).Count == 4 && Condition(await plane.ReadAsync(Name))?.Status == "True";
-        });
-        await ControlPlane.UntilAsync("the member's StatefulSet exists", async () =>
-            (await plane.VersionsAsync($"{Name}-1")).Any(version =>
-                version.StartsWith(nameof(V1StatefulSet), StringComparison.Ordinal)
-            )
+        await Wait.UntilAsync(
+            async () =>
+            {
+                foreach (var certificate in await CertificatesAsync())
+                    await SignAsync(certificate);
+                return (await CertificatesAsync()).Count == 4
+                    && Condition(await plane.ReadAsync(Name))?.Status == "True";
+            },
+            ControlPlane.Timeout,
+            "all Certificates are issued, including the member's"
+        );
+        await Wait.UntilAsync(
+            async () =>
+                (await plane.VersionsAsync($"{Name}-1")).Any(version =>
+                    version.StartsWith(nameof(V1StatefulSet), StringComparison.Ordinal)
+                ),
+            ControlPlane.Timeout,
+            "the member's StatefulSet exists"
         );
 
         await AssertSanUpdateAsync();
@@ -103,8 +113,10 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
                 Cancellation
             )
         );
-        await ControlPlane.UntilAsync("the Certificates are garbage collected", async () =>
-            (await CertificatesAsync()).Count == 0
+        await Wait.UntilAsync(
+            async () => (await CertificatesAsync()).Count == 0,
+            ControlPlane.Timeout,
+            "the Certificates are garbage collected"
         );
     }
 
@@ -128,13 +140,16 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             cancellationToken: Cancellation
         );
         await plane.PatchAsync(Name, new { spec = new { tls = new { extraSANs = new[] { "store.example" } } } });
-        await ControlPlane.UntilAsync("the member's Certificate contains the new SAN", async () =>
-            (await CertificatesAsync()).Any(certificate =>
-                certificate.Metadata.Name == member.Metadata.Name
-                && certificate.Spec.DnsNames!.Contains("store.example")
-                && certificate.Metadata.Annotations["user"] == "kept"
-                && certificate.Metadata.Generation == member.Metadata.Generation + 1
-            )
+        await Wait.UntilAsync(
+            async () =>
+                (await CertificatesAsync()).Any(certificate =>
+                    certificate.Metadata.Name == member.Metadata.Name
+                    && certificate.Spec.DnsNames!.Contains("store.example")
+                    && certificate.Metadata.Annotations["user"] == "kept"
+                    && certificate.Metadata.Generation == member.Metadata.Generation + 1
+                ),
+            ControlPlane.Timeout,
+            "the member's Certificate contains the new SAN"
         );
         string OperatorCertificateVersion(IEnumerable<ManagedCertificate> all) =>
             all.Single(certificate => certificate.Metadata.Name == SecretNames.Operator(Name)).Metadata.ResourceVersion;
@@ -194,12 +209,13 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
     }
 
     Task WaitForConditionAsync(string reason, string expectedText) =>
-        ControlPlane.UntilAsync(
-            $"CertificatesReady has reason {reason} and its message contains \"{expectedText}\"",
+        Wait.UntilAsync(
             async () =>
                 Condition(await plane.ReadAsync(Name)) is { Status: "False" } condition
                 && condition.Reason == reason
-                && condition.Message.Contains(expectedText, StringComparison.Ordinal)
+                && condition.Message.Contains(expectedText, StringComparison.Ordinal),
+            ControlPlane.Timeout,
+            $"CertificatesReady has reason {reason} and its message contains \"{expectedText}\""
         );
 
     static V1Condition? Condition(StoreCluster cluster) =>

@@ -7,6 +7,7 @@ namespace Operator.Tests;
 
 /// <summary>Tests the chart with Helm on a real API server.</summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesChartTests(ControlPlane plane)
 {
     /// <summary>
@@ -15,7 +16,6 @@ public sealed class KubernetesChartTests(ControlPlane plane)
     [Fact]
     public async Task The_chart_can_be_reinstalled_under_another_release_name()
     {
-        plane.Require();
         var chart = Repository.At("charts", "store-operator");
         string[] values =
         [
@@ -46,7 +46,6 @@ public sealed class KubernetesChartTests(ControlPlane plane)
     [Fact]
     public async Task A_StoreCluster_that_was_never_reconciled_has_a_negative_observedGeneration()
     {
-        plane.Require();
         await plane.CreateAsync("unseen", new StoreClusterSpec());
         var read = (JsonElement)
             await plane.Client.CustomObjects.GetNamespacedCustomObjectAsync(

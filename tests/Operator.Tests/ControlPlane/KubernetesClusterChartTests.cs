@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
-using LocalCluster;
 using Operator.Api;
 using Xunit;
 
@@ -9,6 +8,7 @@ namespace Operator.Tests;
 
 /// <summary>Tests the store-cluster chart with Helm on a real API server.</summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesClusterChartTests(ControlPlane plane)
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -16,7 +16,6 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
     [Fact]
     public async Task The_examples_in_the_guide_pass_strict_validation_and_the_restricted_pod_security_standard()
     {
-        plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
         await plane.Client.CoreV1.PatchNamespaceAsync(
             new V1Patch(
@@ -26,8 +25,10 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
             @namespace,
             cancellationToken: Cancellation
         );
-        await ControlPlane.UntilAsync("the namespace has a ServiceAccount", async () =>
-            (await plane.Client.CoreV1.ListNamespacedServiceAccountAsync(@namespace)).Items.Count > 0
+        await Wait.UntilAsync(
+            async () => (await plane.Client.CoreV1.ListNamespacedServiceAccountAsync(@namespace)).Items.Count > 0,
+            ControlPlane.Timeout,
+            "the namespace has a ServiceAccount"
         );
         using var parent = new ParentChart(Repository.Root, "");
         List<JsonObject> objects = [];
@@ -57,7 +58,6 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
     [Fact]
     public async Task A_missing_CRD_is_reported_with_the_chart_that_installs_it()
     {
-        plane.Require();
         // Other tests need the CRD, so this copy of the chart requires a version that is not served.
         using var parent = new ParentChart(Repository.Root, "");
         foreach (var file in Directory.GetFiles(Path.Combine(parent.Location, "charts/store-cluster/templates")))
@@ -74,7 +74,6 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
     [Fact]
     public async Task An_upgrade_that_would_replace_etcd_with_an_empty_store_is_rejected_and_a_migration_is_adopted()
     {
-        plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
         using var parent = new ParentChart(
             Repository.Root,

@@ -19,6 +19,8 @@ namespace Operator.Tests;
 /// status of a bootstrapped cluster themselves.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
+[AlsoInSoak(Shard.OperatorApi)]
 public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutputHelper output)
 {
     const string Unschedulable = """ "podTemplate": {"spec": {"nodeSelector": {"kubernetes.io/hostname": "none"}}} """;
@@ -31,7 +33,6 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     [Fact]
     public async Task Edits_to_the_mutable_fields_of_every_child_object_are_reverted()
     {
-        plane.Require();
         foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })
             await plane.InstallCrdAsync(
                 await File.ReadAllTextAsync(
@@ -87,13 +88,14 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     [Fact]
     public async Task A_pod_is_replaced_if_its_template_was_edited_or_its_StatefulSet_is_restarted()
     {
-        plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         await CreateAsync("rolled", """ "paused": false """);
         var first = await UntilAsync<V1Pod>("rolled-1-0");
         await PatchAsync<StoreCluster>("rolled", """{"spec": {"paused": true}}""");
-        await ControlPlane.UntilAsync("the cluster is paused", async () =>
-            (await plane.ReadAsync("rolled")).Status?.Phase == "Paused"
+        await Wait.UntilAsync(
+            async () => (await plane.ReadAsync("rolled")).Status?.Phase == "Paused",
+            ControlPlane.Timeout,
+            "the cluster is paused"
         );
         await PatchAsync<V1StatefulSet>(
             "rolled-1",
@@ -185,7 +187,6 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     [Fact]
     public async Task A_restarted_operator_does_not_treat_Kubernetes_defaults_as_drift()
     {
-        plane.Require();
         await using (new OperatorProcess("one", plane.Namespace))
         {
             await CreateAsync("rested", """ "paused": false """);
@@ -198,28 +199,32 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         await using var process = new OperatorProcess("one", plane.Namespace);
         using var http = new HttpClient();
         var metrics = "";
-        await ControlPlane.UntilAsync("the operator has reconciled several times", async () =>
-        {
-            await PatchAsync<StoreCluster>(
-                "rested",
-                $$"""{"metadata": {"annotations": {"touched": "{{Guid.NewGuid()}}"} } }"""
-            );
-            try
+        await Wait.UntilAsync(
+            async () =>
             {
-                metrics = await http.GetStringAsync(
-                    new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics"),
-                    Cancellation
+                await PatchAsync<StoreCluster>(
+                    "rested",
+                    $$"""{"metadata": {"annotations": {"touched": "{{Guid.NewGuid()}}"} } }"""
                 );
-            }
-            catch (HttpRequestException)
-            {
-                return false;
-            }
+                try
+                {
+                    metrics = await http.GetStringAsync(
+                        new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics"),
+                        Cancellation
+                    );
+                }
+                catch (HttpRequestException)
+                {
+                    return false;
+                }
 
-            return Reconciles()
-                    .Matches(metrics)
-                    .Sum(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)) >= 10;
-        });
+                return Reconciles()
+                        .Matches(metrics)
+                        .Sum(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)) >= 10;
+            },
+            ControlPlane.Timeout,
+            "the operator has reconciled several times"
+        );
         Assert.Contains("method=\"GET\"", metrics, StringComparison.Ordinal);
         output.WriteLine(
             string.Join(
@@ -250,13 +255,13 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         where T : class
     {
         T? item = null;
-        await ControlPlane.UntilAsync(
-            $"{typeof(T).Name} {name} is in the expected state",
+        await Wait.UntilAsync(
             async () =>
                 (item = (await plane.Api.GetAsync<T>(new ObjectKey(plane.Namespace, name), Cancellation)).Value)
                     is not null
                 && condition?.Invoke(item) != false,
-            seconds: 60
+            TimeSpan.FromSeconds(60),
+            $"{typeof(T).Name} {name} is in the expected state"
         );
         return item!;
     }

@@ -12,6 +12,7 @@ namespace Operator.Tests;
 /// server.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesOwnershipTests(ControlPlane plane)
 {
     const string InstalledSpec = """
@@ -32,7 +33,6 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     [Fact]
     public async Task Fields_that_a_Helm_upgrade_removes_leave_the_spec_and_NetworkPolicy_until_a_rollback()
     {
-        plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
         await using var process = new OperatorProcess("one", @namespace);
         var chart = Directory.CreateTempSubdirectory("chart-");
@@ -63,10 +63,10 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
             var stored = await new Manifests(plane, @namespace).ReconciledAsync(manifest, process);
             Manifests.AssertStoredSpec(manifest, stored);
             Manifests.AssertOnlyUserOwnsSpec(stored, "helm");
-            await ControlPlane.UntilAsync(
-                $"the NetworkPolicy admits {string.Join(" and ", clients)}",
+            await Wait.UntilAsync(
                 async () => (await ClientsAsync(@namespace)).SequenceEqual(clients) ? null : process.Log,
-                seconds: 60
+                TimeSpan.FromSeconds(60),
+                $"the NetworkPolicy admits {string.Join(" and ", clients)}"
             );
         }
     }
@@ -74,7 +74,6 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     [Fact]
     public async Task The_operator_owns_only_status_fields_and_removes_status_fields_that_it_does_not_report()
     {
-        plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
         var manifests = new Manifests(plane, @namespace);
         JsonObject Of(string kind, string spec) => Manifests.Of(kind, "orders", Yaml.Read<JsonObject>(spec));
@@ -102,7 +101,6 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     [Fact]
     public async Task An_object_that_enables_a_feature_remains_when_its_last_field_is_removed()
     {
-        plane.Require();
         var manifests = new Manifests(plane, await plane.CreateNamespaceAsync());
         Assert.Null(await manifests.ApplyAsync(Cluster("services: {members: {type: LoadBalancer}}")));
         var emptied = Cluster("services: {members: {}}");

@@ -11,6 +11,7 @@ namespace Operator.Tests;
 
 /// <summary>Tests the chart's admission policies and Pod Security Admission on a real API server.</summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesPolicyTests(ControlPlane plane)
 {
     const string ForOperator = "admissionPolicies.operator.enabled=true";
@@ -43,7 +44,6 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     [Fact]
     public async Task The_operator_token_can_create_only_pods_that_meet_the_restricted_Pod_Security_profile()
     {
-        plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync(ForOperator);
         await UntilRejectedAsync(policies.AsOperator, Member(policies, Template(Unrestricted[0])));
@@ -74,7 +74,6 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     [Fact]
     public async Task The_operator_token_cannot_take_over_the_traffic_credentials_or_objects_of_other_workloads()
     {
-        plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync(ForOperator);
         var api = policies.AsOperator;
@@ -133,7 +132,6 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     [Fact]
     public async Task A_platform_administrator_can_restrict_images_and_pod_templates()
     {
-        plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync(
             "admissionPolicies.tenants.enabled=true,admissionPolicies.tenants.images={approved.example/*},"
@@ -169,7 +167,6 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     [Fact]
     public async Task The_operator_works_under_its_policies_and_keeps_its_revisions_adoptable()
     {
-        plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync(ForOperator);
         await policies.RestrictAsync();
@@ -180,8 +177,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         foreach (var _ in new[] { "created", "adopted after --cascade=orphan" })
         {
             var uid = (await plane.Api.CreateAsync(wanted, Cancellation)).Value!.Uid();
-            await ControlPlane.UntilAsync(
-                "the cluster has a pod and owns the ControllerRevision in its status",
+            await Wait.UntilAsync(
                 async () =>
                 {
                     var pods = await plane.Client.CoreV1.ListNamespacedPodAsync(
@@ -201,7 +197,8 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
                     );
                     return pods.Items.Count > 0 && revision.Value?.GetController()?.Uid == uid ? null : process.Log;
                 },
-                seconds: 60
+                TimeSpan.FromSeconds(60),
+                "the cluster has a pod and owns the ControllerRevision in its status"
             );
             await plane.Client.CustomObjects.DeleteNamespacedCustomObjectAsync(
                 "storecluster.io",
@@ -212,10 +209,10 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
                 propagationPolicy: "Orphan",
                 cancellationToken: Cancellation
             );
-            await ControlPlane.UntilAsync(
-                "the cluster is deleted",
+            await Wait.UntilAsync(
                 async () => (await plane.Api.GetAsync<StoreCluster>(key, Cancellation)).Value is null,
-                seconds: 90
+                TimeSpan.FromSeconds(90),
+                "the cluster is deleted"
             );
         }
 
@@ -225,14 +222,12 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     [Fact]
     public async Task A_pod_that_Pod_Security_Admission_rejects_is_reported_in_status()
     {
-        plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync("replicaCount=1");
         await policies.RestrictAsync();
         await using var process = Start(policies);
         Assert.Null((await plane.Api.CreateAsync(Cluster(policies, Template("hostPID: true")), Cancellation)).Error);
-        await ControlPlane.UntilAsync(
-            "the Ready condition reports the violation",
+        await Wait.UntilAsync(
             async () =>
             {
                 var read = await plane.Api.GetAsync<StoreCluster>(new ObjectKey(policies.Namespace, "a"), Cancellation);
@@ -241,7 +236,8 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
                     ? null
                     : $"{ready?.Message}";
             },
-            seconds: 90
+            TimeSpan.FromSeconds(90),
+            "the Ready condition reports the violation"
         );
     }
 
@@ -278,14 +274,14 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     /// <summary>Waits until the object is rejected, because a new policy takes effect after a short delay.</summary>
     static Task UntilRejectedAsync<T>(KubeApi api, T item)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
-        ControlPlane.UntilAsync(
-            "the policy is in effect",
+        Wait.UntilAsync(
             async () =>
                 $"{await api.DryRunAsync(item, Cancellation)}" is var error
                 && (error.Contains("denied request") || error.Contains("violates PodSecurity"))
                     ? null
                     : error,
-            seconds: 30
+            TimeSpan.FromSeconds(30),
+            "the policy is in effect"
         );
 
     static async Task AssertAsync<T>(KubeApi api, T item, string? rejected)

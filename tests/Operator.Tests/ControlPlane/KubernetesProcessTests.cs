@@ -14,6 +14,7 @@ namespace Operator.Tests;
 /// quickly reaches a steady state.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesProcessTests(ControlPlane plane)
 {
     static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(15);
@@ -34,13 +35,15 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     [Fact]
     public async Task The_operator_creates_child_objects_writes_nothing_while_waiting_and_cleans_up()
     {
-        plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         var created = await plane.CreateAsync("orders", UnschedulableSpec);
-        await ControlPlane.UntilAsync("the cluster is waiting for its first member", async () =>
-            (await plane.ReadAsync("orders")).Status?.Blocked is [var only] && only.Reason == Reason.Bootstrapping
+        await Wait.UntilAsync(
+            async () =>
+                (await plane.ReadAsync("orders")).Status?.Blocked is [var only] && only.Reason == Reason.Bootstrapping,
+            ControlPlane.Timeout,
+            "the cluster is waiting for its first member"
         );
-        await ControlPlane.UntilAsync("no object changes anymore", IsIdleAsync);
+        await Wait.UntilAsync(IsIdleAsync, ControlPlane.Timeout, "no object changes anymore");
 
         Assert.Null((await plane.ReadAsync("orders")).Metadata.Finalizers);
         Assert.Null(
@@ -50,10 +53,13 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
                 TestContext.Current.CancellationToken
             )
         );
-        await ControlPlane.UntilAsync("all child objects are garbage collected", async () =>
-            (await plane.VersionsAsync("orders")).All(version =>
-                version.StartsWith(nameof(V1PersistentVolumeClaim), StringComparison.Ordinal)
-            )
+        await Wait.UntilAsync(
+            async () =>
+                (await plane.VersionsAsync("orders")).All(version =>
+                    version.StartsWith(nameof(V1PersistentVolumeClaim), StringComparison.Ordinal)
+                ),
+            ControlPlane.Timeout,
+            "all child objects are garbage collected"
         );
     }
 
@@ -62,21 +68,24 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     {
         const int SlowClientCount = 50;
         var stop = TestContext.Current.CancellationToken;
-        plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         var page = new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
-        await ControlPlane.UntilAsync("the operator serves metrics", async () =>
-        {
-            try
+        await Wait.UntilAsync(
+            async () =>
             {
-                return (await http.GetStringAsync(page, stop)).Length > 0;
-            }
-            catch (HttpRequestException)
-            {
-                return false;
-            }
-        });
+                try
+                {
+                    return (await http.GetStringAsync(page, stop)).Length > 0;
+                }
+                catch (HttpRequestException)
+                {
+                    return false;
+                }
+            },
+            ControlPlane.Timeout,
+            "the operator serves metrics"
+        );
 
         var requests = Encoding.ASCII.GetBytes(
             string.Concat(Enumerable.Repeat("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n", 200))
@@ -105,7 +114,6 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     [Fact]
     public async Task A_pending_StoreBackup_reports_what_it_is_waiting_for()
     {
-        plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         var key = new ObjectKey(plane.Namespace, "now");
         var wanted = new StoreBackup
@@ -116,16 +124,18 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         Assert.Null((await plane.Api.CreateAsync(wanted, TestContext.Current.CancellationToken)).Error);
         async Task<StoreBackupStatus?> StatusAsync() =>
             (await plane.Api.GetAsync<StoreBackup>(key, TestContext.Current.CancellationToken)).Value?.Status;
-        await ControlPlane.UntilAsync("the StoreBackup is pending", async () =>
-            await StatusAsync() is { Phase: StoreBackupStatus.Pending, Message: { } message }
-            && message.Contains("StoreCluster none does not exist", StringComparison.Ordinal)
+        await Wait.UntilAsync(
+            async () =>
+                await StatusAsync() is { Phase: StoreBackupStatus.Pending, Message: { } message }
+                && message.Contains("StoreCluster none does not exist", StringComparison.Ordinal),
+            ControlPlane.Timeout,
+            "the StoreBackup is pending"
         );
     }
 
     [Fact]
     public async Task A_StoreBackupSchedule_creates_StoreBackups_that_are_deleted_with_it()
     {
-        plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         await plane.CreateAsync("backed", Scenario.BackedUp(UnschedulableSpec with { Paused = true }, "backups"));
         var key = new ObjectKey(plane.Namespace, "minutely");
@@ -157,9 +167,12 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
                     backup.Metadata.OwnerReferences?.Any(owner => owner.Uid == created.Value!.Metadata.Uid) == true
                 ),
             ];
-        await ControlPlane.UntilAsync("the first StoreBackup is created", async () =>
-            await StatusAsync() is { Active: [var active] }
-            && (await OwnedBackupsAsync()).Select(backup => backup.Metadata.Name).SequenceEqual([active])
+        await Wait.UntilAsync(
+            async () =>
+                await StatusAsync() is { Active: [var active] }
+                && (await OwnedBackupsAsync()).Select(backup => backup.Metadata.Name).SequenceEqual([active]),
+            ControlPlane.Timeout,
+            "the first StoreBackup is created"
         );
         Assert.Null(
             await plane.Api.DeleteAsync<StoreBackupSchedule>(
@@ -168,21 +181,28 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
                 TestContext.Current.CancellationToken
             )
         );
-        await ControlPlane.UntilAsync("the StoreBackup is deleted with its schedule", async () =>
-            await OwnedBackupsAsync() is []
+        await Wait.UntilAsync(
+            async () => await OwnedBackupsAsync() is [],
+            ControlPlane.Timeout,
+            "the StoreBackup is deleted with its schedule"
         );
     }
 
     [Fact]
     public async Task The_standby_operator_takes_over_when_the_leader_is_killed()
     {
-        plane.Require();
         await using var one = new OperatorProcess("one", plane.Namespace);
-        await ControlPlane.UntilAsync("operator one is the leader", async () => await HolderAsync() == "one");
+        await Wait.UntilAsync(
+            async () => await HolderAsync() == "one",
+            ControlPlane.Timeout,
+            "operator one is the leader"
+        );
         await using var two = new OperatorProcess("two", plane.Namespace);
         await plane.CreateAsync("handed", UnschedulableSpec);
-        await ControlPlane.UntilAsync("operator one has reconciled the cluster", async () =>
-            (await plane.ReadAsync("handed")).Status?.ClusterToken is not null
+        await Wait.UntilAsync(
+            async () => (await plane.ReadAsync("handed")).Status?.ClusterToken is not null,
+            ControlPlane.Timeout,
+            "operator one has reconciled the cluster"
         );
         Assert.Equal("one", await HolderAsync());
 
@@ -191,11 +211,18 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
             "handed",
             new { spec = new { services = new { client = new { annotations = new { updated = "true" } } } } }
         );
-        await ControlPlane.UntilAsync("operator two is the leader", async () => await HolderAsync() == "two");
-        await ControlPlane.UntilAsync("operator two has reconciled the cluster", async () =>
-            (await plane.Client.CoreV1.ListNamespacedServiceAsync(plane.Namespace)).Items.Any(service =>
-                service.Metadata.Name == "handed" && service.Metadata.Annotations?.ContainsKey("updated") == true
-            )
+        await Wait.UntilAsync(
+            async () => await HolderAsync() == "two",
+            ControlPlane.Timeout,
+            "operator two is the leader"
+        );
+        await Wait.UntilAsync(
+            async () =>
+                (await plane.Client.CoreV1.ListNamespacedServiceAsync(plane.Namespace)).Items.Any(service =>
+                    service.Metadata.Name == "handed" && service.Metadata.Annotations?.ContainsKey("updated") == true
+                ),
+            ControlPlane.Timeout,
+            "operator two has reconciled the cluster"
         );
     }
 

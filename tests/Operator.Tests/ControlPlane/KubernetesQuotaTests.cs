@@ -12,6 +12,7 @@ namespace Operator.Tests;
 /// Tests the default resource requests and limits against ResourceQuota and LimitRange admission on a real API server.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesQuotaTests(ControlPlane plane)
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -23,7 +24,6 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
     [InlineData("etcd")]
     public async Task Three_members_fit_a_quota_on_limits_and_a_LimitRange_of_512Mi(string sample)
     {
-        plane.Require();
         var space = $"{plane.Namespace}-{sample}";
         await plane.Client.CoreV1.CreateNamespaceAsync(
             new() { Metadata = new() { Name = space } },
@@ -93,9 +93,12 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
             space,
             cancellationToken: Cancellation
         );
-        await ControlPlane.UntilAsync("the quota and the ServiceAccount are in effect", async () =>
-            (await core.ReadNamespacedResourceQuotaAsync("ordinary", space)).Status?.Used is not null
-            && (await core.ListNamespacedServiceAccountAsync(space)).Items.Count > 0
+        await Wait.UntilAsync(
+            async () =>
+                (await core.ReadNamespacedResourceQuotaAsync("ordinary", space)).Status?.Used is not null
+                && (await core.ListNamespacedServiceAccountAsync(space)).Items.Count > 0,
+            ControlPlane.Timeout,
+            "the quota and the ServiceAccount are in effect"
         );
         // Limit only memory. With a CPU maximum, the LimitRange would add a default CPU limit, and the pod could
         // satisfy the quota even if the operator set no CPU limit.

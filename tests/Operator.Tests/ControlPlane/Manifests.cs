@@ -54,10 +54,10 @@ sealed class Manifests(ControlPlane plane, string @namespace)
     public async Task<JsonObject> ReconciledAsync(JsonObject manifest, OperatorProcess process)
     {
         JsonObject stored = [];
-        await ControlPlane.UntilAsync(
-            "the operator writes the status",
+        await Wait.UntilAsync(
             async () => IsReconciled(stored = await GetAsync(manifest)) ? null : $"{stored}\n{process.Log}",
-            seconds: 60
+            TimeSpan.FromSeconds(60),
+            "the operator writes the status"
         );
         return stored;
     }

@@ -31,7 +31,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     ];
 
     /// <summary>The distance between the edited fields. Each edit waits for a reconcile.</summary>
-    static readonly int Stride = int.TryParse(Environment.GetEnvironmentVariable("DRIFT_STRIDE"), out var n) ? n : 6;
+    static readonly int Stride = Selection.Size(normal: 6, soak: 1);
 
     JsonObject? original;
 
@@ -80,11 +80,10 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         if (await SendAsync(plane, path, patch) is not { } after || JsonNode.DeepEquals(Content(after), before))
             return false;
         await edited();
-        await ControlPlane.UntilAsync(
-            $"{patch.ToJsonString()} is reverted on {path}",
+        await Wait.UntilAsync(
             async () => await ReadAsync() is var now && JsonNode.DeepEquals(now, before) ? null : $"{before}\n{now}",
-            seconds: 60,
-            pauseMilliseconds: 20
+            TimeSpan.FromSeconds(60),
+            $"{patch.ToJsonString()} is reverted on {path}"
         );
         RevertedCount++;
         return true;

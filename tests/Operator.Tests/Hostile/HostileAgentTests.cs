@@ -11,6 +11,7 @@ using Operator.Controller.Members;
 using Operator.Core.Backup;
 using Operator.Core.Model;
 using Xunit;
+using Ports = Operator.Core.Model.Ports;
 
 namespace Operator.Tests;
 

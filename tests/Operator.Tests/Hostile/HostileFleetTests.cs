@@ -10,7 +10,7 @@ namespace Operator.Tests;
 /// 180 others.
 /// </summary>
 [Collection(nameof(FleetTests))]
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class HostileFleetTests(ITestOutputHelper output)
 {
     const int UnresponsiveCount = 8;
@@ -104,13 +104,13 @@ public sealed class HostileFleetTests(ITestOutputHelper output)
                 world.Apply(name, SpecWithAnnotation(value));
             return true;
         });
-        await ControlPlane.UntilAsync(
-            "all StoreClusters are updated",
+        await Wait.UntilAsync(
             () =>
                 Task.FromResult(
                     server.WithSimulation(world => HealthyClusters.All(world.IsSettled)) ? null : process.Log
                 ),
-            seconds: 180
+            TimeSpan.FromSeconds(180),
+            "all StoreClusters are updated"
         );
         return Stopwatch.GetElapsedTime(started);
     }

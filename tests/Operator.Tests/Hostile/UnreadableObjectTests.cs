@@ -342,7 +342,7 @@ public sealed class UnreadableObjectTests
             NullLogger.Instance,
             new CacheQuota(1L << 30)
         ).RunAsync(stop.Token);
-        await Eventually.True(done);
+        await Wait.UntilAsync(done);
         await stop.CancelAsync();
         await running;
     }

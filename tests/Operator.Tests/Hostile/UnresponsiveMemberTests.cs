@@ -57,7 +57,7 @@ public sealed class UnresponsiveMemberTests
             stop.Token
         );
         Add(@namespace, "orders");
-        await Eventually.True(() => controller.Done);
+        await Wait.UntilAsync(() => controller.Done);
         await stop.CancelAsync();
         await running;
     }

@@ -16,6 +16,7 @@ namespace Operator.Tests;
 /// spec changes. A failure prints the CsCheck seed. Set CsCheck_Seed to replay it, or CsCheck_Iter to run more
 /// iterations.
 /// </summary>
+[Tier2]
 public sealed class InvariantTests
 {
     sealed record TestCase(

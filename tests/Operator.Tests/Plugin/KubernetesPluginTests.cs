@@ -15,6 +15,7 @@ namespace Operator.Tests;
 /// Tests the kubectl plugin against a real API server. No operator runs, so the tests write the status themselves.
 /// </summary>
 [Collection<ControlPlaneTests>]
+[Tier2]
 public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
 {
     const string Group = "storecluster.io",
@@ -45,7 +46,6 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        plane.Require();
         await plane.Client.CoreV1.CreateNamespaceAsync(
             new() { Metadata = new() { Name = Namespace } },
             cancellationToken: Cancellation
@@ -517,16 +517,20 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             Spec = Pod(),
         };
         // Admission rejects pods until the namespace has its default ServiceAccount.
-        await ControlPlane.UntilAsync($"pod {pod} is created", async () =>
-            (await plane.Api.CreateAsync(item, Cancellation)).Error is null
+        await Wait.UntilAsync(
+            async () => (await plane.Api.CreateAsync(item, Cancellation)).Error is null,
+            ControlPlane.Timeout,
+            $"pod {pod} is created"
         );
         await MarkReadyAsync(pod);
     }
 
     async Task MarkReadyAsync(string pod)
     {
-        await ControlPlane.UntilAsync($"pod {pod} exists", async () =>
-            (await plane.Api.GetAsync<V1Pod>(new(Namespace, pod), Cancellation)).Value is not null
+        await Wait.UntilAsync(
+            async () => (await plane.Api.GetAsync<V1Pod>(new(Namespace, pod), Cancellation)).Value is not null,
+            ControlPlane.Timeout,
+            $"pod {pod} exists"
         );
         var ready = new { phase = "Running", conditions = new[] { new { type = "Ready", status = "True" } } };
         await plane.Client.CoreV1.PatchNamespacedPodStatusAsync(
@@ -567,18 +571,18 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         KubernetesJson.Deserialize<StoreCluster>((await ListAsync("storeclusters"))[0]!.ToJsonString());
 
     Task UntilAnnotatedAsync(string key, string value) =>
-        ControlPlane.UntilAsync(
-            $"{key} is {value}",
+        Wait.UntilAsync(
             async () => (await ReadAsync()).GetAnnotation(key) == value,
-            seconds: 60
+            TimeSpan.FromSeconds(60),
+            $"{key} is {value}"
         );
 
     async Task<string> UntilCreatedAsync(string plural)
     {
-        await ControlPlane.UntilAsync(
-            $"an object exists in {plural}",
+        await Wait.UntilAsync(
             async () => (await ListAsync(plural)).Count > 0,
-            seconds: 60
+            TimeSpan.FromSeconds(60),
+            $"an object exists in {plural}"
         );
         return (string)(await ListAsync(plural))[0]!["metadata"]!["name"]!;
     }

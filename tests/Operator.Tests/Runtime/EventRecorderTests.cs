@@ -27,7 +27,7 @@ public sealed class EventRecorderTests
         events.Normal(subject, "Second", "two");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var running = events.RunAsync(stop.Token);
-        await Eventually.True(() => running.IsCompleted || server.Requests.Count == 2);
+        await Wait.UntilAsync(() => running.IsCompleted || server.Requests.Count == 2);
         Assert.False(running.IsCompleted);
         await stop.CancelAsync();
         await running;
@@ -70,7 +70,7 @@ public sealed class EventRecorderTests
         events.Normal(PodIn("shop"), "Second", "after");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var running = events.RunAsync(stop.Token);
-        await Eventually.True(() =>
+        await Wait.UntilAsync(() =>
             server.Requests.Count(request => request.Contains("/namespaces/shop/", StringComparison.Ordinal)) == 2
         );
         await stop.CancelAsync();

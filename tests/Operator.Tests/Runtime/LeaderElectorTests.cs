@@ -85,7 +85,7 @@ public sealed class LeaderElectorTests
             await TickAsync();
         Assert.False(second.IsCompleted);
         server.DownFor = "one";
-        await Eventually.True(() =>
+        await Wait.UntilAsync(() =>
         {
             time.Advance(TimeSpan.FromSeconds(1));
             return second.IsCompleted;

@@ -185,7 +185,7 @@ public sealed class ReflectorTests
             quota
         );
         var running = reflector.RunAsync(stop.Token);
-        await Eventually.True(done);
+        await Wait.UntilAsync(done);
         await stop.CancelAsync();
         await running;
     }

@@ -4,6 +4,7 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>Tests how the operator handles a member in a crash loop.</summary>
+[Tier2]
 public sealed class CrashLoopTests
 {
     const string Pod = "orders-2-0";

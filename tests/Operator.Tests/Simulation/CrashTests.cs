@@ -1,4 +1,3 @@
-using System.Globalization;
 using Xunit;
 
 namespace Operator.Tests;
@@ -7,12 +6,11 @@ namespace Operator.Tests;
 /// Crashes the operator before and after each of its writes, and verifies that the restarted operator reaches the same
 /// final state.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
+[AlsoInSoak(Shard.OperatorCrashes)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
-    static readonly int? ConfiguredStride = Environment.GetEnvironmentVariable("CRASH_STRIDE") is { } given
-        ? int.Parse(given, CultureInfo.InvariantCulture)
-        : null;
+    static readonly int? ConfiguredStride = Selection.Size<int?>(normal: null, soak: 1);
 
     /// <summary>
     /// Returns the number of writes between crash points. A stride of 1 tests a crash at every write, as in <c>make
@@ -29,7 +27,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     /// </summary>
     static bool[] CrashTimings(int write) => ConfiguredStride is not null || write == 0 ? [true, false] : [false];
 
-    public static TheoryData<string> Scenarios => [.. Scenario.SelectedNames];
+    public static TheoryData<string> Scenarios => [.. Scenario.Names];
 
     [Theory]
     [MemberData(nameof(Scenarios))]

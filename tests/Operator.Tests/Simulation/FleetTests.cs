@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Operator.Api;
 using Xunit;
 
@@ -14,11 +13,12 @@ public sealed class FleetTestsDefinition;
 
 /// <summary>Measures the writes and memory that the operator needs for many StoreClusters.</summary>
 [Collection(nameof(FleetTests))]
-[Trait("Length", "Long")]
+[Tier2]
+[AlsoInSoak(Shard.OperatorApi)]
 public sealed class FleetTests(ITestOutputHelper output)
 {
-    static readonly int Clusters = Number("FLEET", 40);
-    static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(Number("FLEET_REST_SECONDS", 10));
+    static readonly int Clusters = Selection.Size(normal: 40, soak: 200);
+    static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(Selection.Size(normal: 10, soak: 60));
 
     /// <summary>
     /// The memory that stays allocated after a kubeconfig is read, because the parser builds metadata for every
@@ -45,7 +45,6 @@ public sealed class FleetTests(ITestOutputHelper output)
     [Fact]
     public async Task An_idle_fleet_causes_no_writes_and_uses_bounded_memory()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "This test reads process memory usage from /proc.");
         using var simulation = new Simulation(
             tick: TimeSpan.FromSeconds(2),
             begin: DateTimeOffset.UtcNow.AddDays(-1),
@@ -84,10 +83,10 @@ public sealed class FleetTests(ITestOutputHelper output)
         );
         foreach (var name in Names)
             server.WithSimulation(world => Annotate(world, name));
-        await ControlPlane.UntilAsync(
-            "all StoreClusters are updated",
+        await Wait.UntilAsync(
             () => Task.FromResult(server.WithSimulation(world => Names.All(world.IsSettled)) ? null : process.Log),
-            seconds: 180
+            TimeSpan.FromSeconds(180),
+            "all StoreClusters are updated"
         );
 
         var (_, busy) = process.ReadMemory();
@@ -169,9 +168,4 @@ public sealed class FleetTests(ITestOutputHelper output)
             """;
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    static int Number(string variable, int fallback) =>
-        Environment.GetEnvironmentVariable(variable) is { } text
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : fallback;
 }

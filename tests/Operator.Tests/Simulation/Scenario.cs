@@ -16,9 +16,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
 {
     public const string Cluster = "orders";
 
-    /// <summary>The names of all scenarios, or only the name in the SCENARIO environment variable.</summary>
-    public static IEnumerable<string> SelectedNames =>
-        Environment.GetEnvironmentVariable("SCENARIO") is { } one ? [one] : All.Select(scenario => scenario.Name);
+    public static IEnumerable<string> Names => All.Select(scenario => scenario.Name);
 
     public static readonly IReadOnlyList<Scenario> All =
     [

@@ -5,9 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Operator.Controller.Members;
 using Operator.Core.Auth;
-using Operator.Core.Model;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
+using Ports = Operator.Core.Model.Ports;
 
 namespace Operator.Tests;
 

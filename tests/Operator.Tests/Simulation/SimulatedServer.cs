@@ -9,8 +9,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Operator.Controller.Members;
-using Operator.Core.Model;
 using Store.Tls;
+using Ports = Operator.Core.Model.Ports;
 
 namespace Operator.Tests;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Xunit;
 
 namespace Operator.Tests;
@@ -7,18 +6,16 @@ namespace Operator.Tests;
 /// Verifies that the cluster converges without safety violations when operator caches lag, or when two operators both
 /// act as the leader.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
+[AlsoInSoak(Shard.OperatorWalks)]
 public sealed class StaleViewTests
 {
-    static readonly int Seeds = int.Parse(
-        Environment.GetEnvironmentVariable("STALE_VIEW_SEEDS") ?? "1",
-        CultureInfo.InvariantCulture
-    );
-
-    public static MatrixTheoryData<string, int> Runs => new(Scenario.SelectedNames, Enumerable.Range(1, Seeds));
+    public static MatrixTheoryData<string, int> Runs =>
+        new(Scenario.Names, Seeds.For(fixedCount: 0, newCount: 1, soakCount: 3));
 
     /// <summary>Runs only in <c>make soak</c>, because the watches also lag in the test with two leaders.</summary>
-    [Theory(Explicit = true)]
+    [Theory]
+    [Soak(Shard.OperatorWalks)]
     [MemberData(nameof(Runs))]
     public void The_cluster_converges_when_watches_lag_and_coalesce_events(string scenario, int seed) =>
         RunScenario(scenario, new Simulation(seed, WatchMode.Lagging));

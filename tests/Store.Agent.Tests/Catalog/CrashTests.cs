@@ -10,7 +10,7 @@ namespace Store.Agent.Tests;
 /// Crashes the agent before and after every request to the backup target. Verifies that listed backups can be restored,
 /// that unlisted objects are garbage collected, and that the next agent continues the chain.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class CrashTests
 {
     static readonly RetentionPolicy KeepLatestOnly = new(0, 0, 0, 0, 1);

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Scratch;
@@ -13,6 +12,7 @@ namespace Store.Agent.Tests;
 /// <summary>
 /// Tests the defenses against an attacker who can write to the backup location or read the host's disk.
 /// </summary>
+[Tier2]
 public sealed partial class HostileLocationTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("hostile-");
@@ -242,7 +242,7 @@ public sealed partial class HostileLocationTests : IDisposable
     {
         var file = Path.Combine(directory.FullName, "key");
         var texts = new[] { "crds/examples", "store/docs", "operator/docs" }
-            .Select(part => Path.Combine(Binaries.RepositoryRoot, part))
+            .Select(part => Path.Combine(Repository.Root, part))
             .SelectMany(part => Directory.EnumerateFiles(part))
             .Select(File.ReadAllText);
         var keys = texts.SelectMany(text => KeyInText().Matches(text)).Select(found => found.Groups[1].Value).ToList();

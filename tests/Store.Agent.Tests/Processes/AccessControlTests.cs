@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LocalCluster;
 using Microsoft.AspNetCore.Http;
 using Store.Agent.Monitoring;
 using Store.Agent.Startup;
@@ -13,6 +12,7 @@ namespace Store.Agent.Tests;
 /// Tests access control for requests to the agent. With TLS, the caller must present a client certificate, and
 /// plaintext requests are denied. Without TLS, the caller needs the agent's token.
 /// </summary>
+[Tier2]
 public sealed class AccessControlTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-control-");

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Agent.Catalog;
 using Store.Agent.Restore;
 using Store.Agent.Targets;
@@ -10,6 +9,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests real member and agent processes with a backup directory and <c>store snapshot restore</c>.</summary>
+[Tier2]
 public sealed class AgentTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-test-");
@@ -448,7 +448,7 @@ public sealed class AgentTests : IDisposable
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var seed = Environment.TickCount;
+        var seed = Seeds.One();
         var random = new Random(seed);
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);

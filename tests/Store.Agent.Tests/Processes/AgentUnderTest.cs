@@ -1,8 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
-using LocalCluster;
 
 namespace Store.Agent.Tests;
 
@@ -12,15 +9,14 @@ sealed class AgentUnderTest : IAsyncDisposable
     static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(60) };
     static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
-    readonly StringBuilder log = new();
-    readonly Process process;
+    readonly LoggedProcess process;
 
     public AgentUnderTest(string endpoint, string location, string scratch, params IReadOnlyList<string> flags)
     {
         Url = $"http://127.0.0.1:{Ports.Allocate()}";
-        process = new()
-        {
-            StartInfo = new(
+        process = new(
+            $"the agent of {endpoint}",
+            new(
                 Binaries.Store,
                 [
                     "agent",
@@ -33,32 +29,15 @@ sealed class AgentUnderTest : IAsyncDisposable
                     .. flags,
                 ]
             )
-            {
-                RedirectStandardError = true,
-            },
-        };
-        process.ErrorDataReceived += (_, line) =>
-        {
-            lock (log)
-                log.AppendLine(line.Data);
-        };
-        process.Start();
-        process.BeginErrorReadLine();
+        );
     }
 
     /// <summary>The base URL of the agent's metrics and status endpoints.</summary>
     public string Url { get; }
 
-    public string Log
-    {
-        get
-        {
-            lock (log)
-                return log.ToString();
-        }
-    }
+    public string Log => process.Log;
 
-    public bool IsRunning => !process.HasExited;
+    public bool IsRunning => process.IsRunning;
 
     public async Task<JsonElement> StatusAsync(CancellationToken cancellationToken) =>
         JsonDocument.Parse(await Http.GetStringAsync(new Uri(Url + "/status"), cancellationToken)).RootElement;
@@ -67,14 +46,7 @@ sealed class AgentUnderTest : IAsyncDisposable
         Http.GetStringAsync(new Uri(Url + path), cancellationToken);
 
     /// <summary>The total CPU time that the process has used.</summary>
-    public TimeSpan CpuTime
-    {
-        get
-        {
-            process.Refresh();
-            return process.TotalProcessorTime;
-        }
-    }
+    public TimeSpan CpuTime => process.CpuTime;
 
     /// <summary>Returns the distinct scheduling policies of the agent's threads, such as TS or IDL.</summary>
     public async Task<IReadOnlyList<string>> GetSchedulingPoliciesAsync()
@@ -97,33 +69,26 @@ sealed class AgentUnderTest : IAsyncDisposable
 
     /// <summary>Polls the agent's status until it satisfies <paramref name="condition"/>.</summary>
     /// <param name="beforePoll">An action to run before each poll.</param>
-    public async Task<JsonElement> WaitAsync(
+    public Task<JsonElement> WaitAsync(
         string description,
         Func<JsonElement, bool> condition,
         CancellationToken cancellationToken,
         Func<Task>? beforePoll = null
-    )
-    {
-        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < WaitTimeout; )
-        {
-            if (process.HasExited)
-                throw new InvalidOperationException($"the agent exited with code {process.ExitCode}:\n{Log}");
-            if (beforePoll is not null)
-                await beforePoll();
-            try
+    ) =>
+        Wait.ForAsync(
+            async () =>
             {
-                if (await StatusAsync(cancellationToken) is var status && condition(status))
-                    return status;
-            }
-            catch (Exception e)
-                when (e is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
-            {
-                // The agent is not listening yet.
-            }
-            await Task.Delay(50, cancellationToken);
-        }
-        throw new TimeoutException($"timed out waiting until {description}\n{Log}");
-    }
+                if (!process.IsRunning)
+                    throw new InvalidOperationException($"The agent has stopped:\n{process.Describe()}");
+                if (beforePoll is not null)
+                    await beforePoll();
+                return await StatusAsync(cancellationToken);
+            },
+            condition,
+            WaitTimeout,
+            description,
+            isTransient: failure => failure is HttpRequestException or TaskCanceledException
+        );
 
     /// <summary>Sends a signal to the agent.</summary>
     /// <param name="name">The signal name in the form that <c>kill</c> accepts.</param>
@@ -154,17 +119,11 @@ sealed class AgentUnderTest : IAsyncDisposable
             cancellationToken
         );
 
-    public void Kill()
-    {
-        process.Kill();
-        process.WaitForExit();
-    }
+    public void Kill() => process.Kill();
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        if (!process.HasExited)
-            process.Kill();
-        await process.WaitForExitAsync();
         process.Dispose();
+        return ValueTask.CompletedTask;
     }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -20,6 +19,7 @@ namespace Store.Agent.Tests;
 /// </list>
 /// </summary>
 [Trait("Length", "Long")]
+[Tier2]
 public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
 {
     const int ValueBytes = 1024,
@@ -35,7 +35,8 @@ public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
     string Location =>
         Environment.GetEnvironmentVariable("BACKUP_LOCATION") ?? Path.Combine(directory.FullName, "backups");
 
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Backups)]
     public async Task Backups_keep_up_with_2000_writes_per_second()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

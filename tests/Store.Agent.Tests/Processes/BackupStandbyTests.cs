@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Xunit;
@@ -9,6 +8,7 @@ using static Store.Protocol.Replication.ReplicationService;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests a real standby that follows the backups of a real agent.</summary>
+[Tier2]
 public sealed class BackupStandbyTests
 {
     static readonly ByteString Zero = ByteString.CopyFrom(0);

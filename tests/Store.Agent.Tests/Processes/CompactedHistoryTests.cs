@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Xunit;
@@ -10,7 +9,7 @@ namespace Store.Agent.Tests;
 /// <summary>
 /// Tests the history commands on a compacted member. The member's agent serves the compacted revisions from backups.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class CompactedHistoryTests : IAsyncLifetime
 {
     static readonly ByteString Large = ByteString.CopyFrom(new byte[100_000]);
@@ -285,12 +284,10 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
     /// </summary>
     async Task WaitUntilRootCanReadBackupsAsync()
     {
-        var output = "";
-        for (var attempt = 0; attempt < 300 && output == ""; attempt++)
-        {
-            await Task.Delay(100, Cancellation);
-            output = (await StoreAsync("show", "/c/b", "--at=4", "--user=root:root")).Output;
-        }
+        var output = await Wait.ForAsync(
+            async () => (await StoreAsync("show", "/c/b", "--at=4", "--user=root:root")).Output,
+            shown => shown != ""
+        );
         Assert.Equal("two\n", output);
     }
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Agent.Members;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -9,6 +8,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests an agent that copies data from a member whose SST file has a corrupt block.</summary>
+[Tier2]
 public sealed class CorruptMemberTests
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

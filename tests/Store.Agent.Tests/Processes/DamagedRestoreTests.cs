@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Agent.Format;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -12,7 +11,7 @@ namespace Store.Agent.Tests;
 /// Verifies that a restore reports which object is damaged and suggests flags that restore the latest intact recovery
 /// point.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed partial class DamagedRestoreTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-damage-");

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Agent.Tests;
@@ -8,6 +7,7 @@ namespace Store.Agent.Tests;
 /// Validates the systemd units and commands in the store's documentation. Tests cannot run these examples, because they
 /// require systemd or a real bucket.
 /// </summary>
+[Tier2]
 public sealed partial class DocumentedCommandTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed partial class DocumentedCommandTests
     {
         var help = Shell.Run(Binaries.Store, [.. command.Split(' '), "--help"]).Succeeded().Output;
         var documentedFlags = Directory
-            .GetFiles(Path.Combine(Binaries.RepositoryRoot, "store/docs"), "*.md")
+            .GetFiles(Path.Combine(Repository.Root, "store/docs"), "*.md")
             .Where(page => Path.GetFileName(page) != "reference.md")
             .SelectMany(page => Commands().Matches(File.ReadAllText(page)))
             .Where(found => found.Groups[1].Value == command)
@@ -30,14 +30,12 @@ public sealed partial class DocumentedCommandTests
     [Fact]
     public void The_systemd_units_in_the_documentation_are_valid()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/systemd-analyze"), "systemd-analyze was not found; install systemd");
+        Prerequisite.RequireTier2("systemd-analyze");
         var directory = Directory.CreateTempSubdirectory("units-");
         try
         {
             var units = new[] { "installation.md", "backup-and-restore.md" }
-                .SelectMany(page =>
-                    Unit().Matches(File.ReadAllText(Path.Combine(Binaries.RepositoryRoot, "store/docs", page)))
-                )
+                .SelectMany(page => Unit().Matches(File.ReadAllText(Path.Combine(Repository.Root, "store/docs", page))))
                 .Select(found => (Name: found.Groups[1].Value, Text: found.Groups[2].Value))
                 .ToList();
             Assert.Equal(["store.service", "store-agent.service"], units.Select(unit => unit.Name));

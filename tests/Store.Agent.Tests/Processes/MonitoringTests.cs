@@ -1,7 +1,5 @@
 using System.Text.Json;
-using EndToEnd.Tests;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -10,6 +8,7 @@ namespace Store.Agent.Tests;
 /// <summary>
 /// Runs Debian's Prometheus against a real agent, with the same labels that the chart's PodMonitor adds.
 /// </summary>
+[Tier2]
 public sealed class MonitoringTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-monitoring-");
@@ -130,10 +129,7 @@ public sealed class MonitoringTests : IDisposable
             .. from panel in JsonDocument
                 .Parse(
                     File.ReadAllText(
-                        Path.Combine(
-                            Binaries.RepositoryRoot,
-                            "charts/store-operator/monitoring/dashboards/backups.json"
-                        )
+                        Path.Combine(Repository.Root, "charts/store-operator/monitoring/dashboards/backups.json")
                     )
                 )
                 .RootElement.GetProperty("panels")

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -155,13 +154,14 @@ public abstract class ObjectServerAgentContract : IDisposable
     }
 }
 
+[Tier2]
 public sealed class S3AgentTests : ObjectServerAgentContract
 {
     private protected override async Task<IObjectServer> StartAsync() =>
         await S3Server.StartAsync(TestContext.Current.CancellationToken);
 }
 
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class AzureAgentTests(Azurite azurite) : ObjectServerAgentContract
 {
     private protected override async Task<IObjectServer> StartAsync() =>

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Store.Agent.Monitoring;
 using Xunit;
 
@@ -12,7 +11,7 @@ namespace Store.Agent.Tests;
 /// </summary>
 public sealed partial class ReferenceTests
 {
-    const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Store.Agent.Tests -- -class '*ReferenceTests'";
+    const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Store.Agent.Tests -- --filter ReferenceTests";
 
     [Fact]
     public async Task The_store_reference_matches_the_help_output_and_the_metrics()
@@ -37,7 +36,7 @@ public sealed partial class ReferenceTests
         foreach (var metric in ListAgentMetrics())
             page.Entry(metric.Name, "", metric.Description ?? "");
         Assert.True(
-            page.MatchesFile(Path.Combine(Binaries.RepositoryRoot, "store/docs/reference.md")),
+            page.MatchesFile(Path.Combine(Repository.Root, "store/docs/reference.md")),
             $"store/docs/reference.md is out of date; regenerate it with {Command}"
         );
     }

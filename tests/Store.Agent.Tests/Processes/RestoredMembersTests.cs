@@ -1,12 +1,11 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Store.Agent.Tests;
 
 /// <summary>Verifies that three restored members either bootstrap one cluster or report why they cannot.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class RestoredMembersTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-members-");
@@ -39,8 +38,7 @@ public sealed class RestoredMembersTests : IDisposable
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         cluster[0].Start();
-        while (!cluster[0].Log().Contains("is starting a new election", StringComparison.Ordinal))
-            await Task.Delay(20, cancellationToken);
+        await cluster[0].WaitForLogAsync("is starting a new election");
         cluster[0].Kill();
         foreach (var member in cluster.Members)
             member.Start();

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Agent.Scratch;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -7,6 +6,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Verifies that a <c>scratchSize</c> that is too small causes only backups to fail.</summary>
+[Tier2]
 public sealed class ScratchLimitTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("scratch-test-");

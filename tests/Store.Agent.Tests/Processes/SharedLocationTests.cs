@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -9,6 +8,7 @@ namespace Store.Agent.Tests;
 /// As in etcd, clusters that start with the same flags have the same cluster ID. They must still be able to share a
 /// backup location.
 /// </summary>
+[Tier2]
 public sealed class SharedLocationTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-shared-");

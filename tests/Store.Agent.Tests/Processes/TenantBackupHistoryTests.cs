@@ -1,13 +1,12 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.History;
 using Xunit;
 
 namespace Store.Agent.Tests;
 
 /// <summary>Tests the history commands of tenants for revisions that exist only in the cluster's backups.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class TenantBackupHistoryTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("tenant-history-");

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Xunit;
@@ -11,6 +10,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests that tenants survive every way in which the state of a real cluster is reloaded or copied.</summary>
+[Tier2]
 public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
     : IClassFixture<TenantDurabilityTests.Fixture>
 {
@@ -97,8 +97,7 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
         var expected = await ChangeAsync();
         var root = await Cluster.ConnectAsync("root");
         await root.Tenants.DeleteAsync(new() { Name = "doomed", WithData = true }, cancellationToken: Cancellation);
-        while ((await ListAsync(root)).Any(tenant => tenant.Name == "doomed"))
-            await Task.Delay(50, Cancellation);
+        await Wait.UntilAsync(async () => !(await ListAsync(root)).Any(tenant => tenant.Name == "doomed"));
         var last = await ChangeAsync();
         await agent.SignalAsync("CONT");
         await agent.WaitForRevisionAsync(last.Revision, Cancellation);

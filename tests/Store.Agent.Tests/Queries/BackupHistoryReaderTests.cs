@@ -3,7 +3,6 @@ using Store.Agent.Format;
 using Store.Agent.Queries;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State.Tests;
 using Xunit;
 
 namespace Store.Agent.Tests;
@@ -12,7 +11,7 @@ namespace Store.Agent.Tests;
 /// Backs up random writes and compactions as an agent would. The reader must return the exact content of a key range at
 /// each revision and the exact changes between any two revisions.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class BackupHistoryReaderTests
 {
     const string From = "b",

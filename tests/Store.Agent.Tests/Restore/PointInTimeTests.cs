@@ -2,24 +2,18 @@ using System.Security.Cryptography;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.State;
-using Store.State.Tests;
 using Xunit;
 
 namespace Store.Agent.Tests;
 
 /// <summary>
 /// Generates random writes, leases and compactions, and takes incremental backups that are merged periodically.
-/// Verifies that each restored state matches the original. Set BACKUP_SEEDS to the number of histories to test, or
-/// BACKUP_SEED to test a single history.
+/// Verifies that each restored state matches the original.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class PointInTimeTests
 {
-    static int Seeds => int.TryParse(Environment.GetEnvironmentVariable("BACKUP_SEEDS"), out var seeds) ? seeds : 8;
-
-    public static TheoryData<int> Histories =>
-        int.TryParse(Environment.GetEnvironmentVariable("BACKUP_SEED"), out var seed)
-            ? [seed]
-            : [.. Enumerable.Range(1, Seeds)];
+    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 4, soakCount: 40)];
 
     [Theory]
     [MemberData(nameof(Histories))]

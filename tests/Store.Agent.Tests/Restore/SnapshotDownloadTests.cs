@@ -1,5 +1,4 @@
 using System.Net;
-using LocalCluster;
 using Microsoft.AspNetCore.Http;
 using Store.Agent.Restore;
 using Store.Agent.Targets;
@@ -8,6 +7,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests restoring from an <c>etcdctl snapshot save</c> file that must be downloaded first.</summary>
+[Tier2]
 public sealed class SnapshotDownloadTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("snapshot-test-");
@@ -110,8 +110,7 @@ public sealed class SnapshotDownloadTests : IDisposable
     [Fact]
     public async Task A_volume_that_is_too_small_is_reported_before_anything_is_written()
     {
-        if (Environment.UserName != "root")
-            Assert.Skip("mounting a tmpfs requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
         var disk = directory.CreateSubdirectory("disk");
         File.WriteAllBytes(At("etcd.db"), new byte[1 << 20]);
         Shell.Run("mount", "-t", "tmpfs", "-o", "size=20m", "none", disk.FullName).Succeeded();
@@ -137,8 +136,7 @@ public sealed class SnapshotDownloadTests : IDisposable
     [Fact]
     public async Task A_restore_from_backups_reports_how_much_larger_the_volume_must_be()
     {
-        if (Environment.UserName != "root")
-            Assert.Skip("mounting a tmpfs requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
         using var backups = new BackedUpMachine();
         backups.Machine.Put("key", "value");
         await backups.TakeFullAsync(Cancellation);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Azure.Storage;
 using Azure.Storage.Blobs;
 using Azure.Storage.Sas;
-using LocalCluster;
 using Store.Agent.Targets;
 using Xunit;
 
@@ -62,36 +61,11 @@ public sealed class Azurite : IAsyncDisposable
         return new($"http://127.0.0.1:{port}");
     }
 
-    /// <summary>
-    /// Installs the packages that are listed in the lock file, unless they are already installed. The installation
-    /// directory is outside the source directories.
-    /// </summary>
-    static async Task<string> InstallAsync(CancellationToken cancellationToken)
-    {
-        var sources = Path.Combine(Binaries.RepositoryRoot, "tests/Store.Agent.Tests/Targets/azurite");
-        var directory = Directory.CreateDirectory(Path.Combine(Binaries.RepositoryRoot, "out/azurite")).FullName;
-        var (lockFile, installed) = (
-            await File.ReadAllTextAsync(Path.Combine(sources, "package-lock.json"), cancellationToken),
-            Path.Combine(directory, "installed")
+    static async Task<string> InstallAsync(CancellationToken cancellationToken) =>
+        Path.Combine(
+            await NodeProgram.InstallAsync("Store.Agent.Tests/Targets/azurite", cancellationToken),
+            "node_modules/azurite/dist/src/blob/main.js"
         );
-        if (!File.Exists(installed) || await File.ReadAllTextAsync(installed, cancellationToken) != lockFile)
-        {
-            File.Delete(installed);
-            foreach (var file in Directory.GetFiles(sources))
-                File.Copy(file, Path.Combine(directory, Path.GetFileName(file)), overwrite: true);
-            (
-                await Shell.RunAsync(
-                    "npm",
-                    ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", directory],
-                    null,
-                    TimeSpan.FromMinutes(10),
-                    cancellationToken: cancellationToken
-                )
-            ).Succeeded();
-            await File.WriteAllTextAsync(installed, lockFile, cancellationToken);
-        }
-        return Path.Combine(directory, "node_modules/azurite/dist/src/blob/main.js");
-    }
 
     public async ValueTask DisposeAsync()
     {

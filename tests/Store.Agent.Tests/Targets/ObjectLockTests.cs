@@ -6,6 +6,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests a bucket with Object Lock, which prevents permanent deletion, on a real S3 server.</summary>
+[Tier2]
 public sealed class ObjectLockTests
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

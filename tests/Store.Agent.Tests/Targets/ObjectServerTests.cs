@@ -55,6 +55,7 @@ public abstract class ObjectServerContract : TargetContract
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_listing_with_several_pages_is_complete()
     {
         await using var server = await StartAsync();
@@ -103,7 +104,7 @@ public abstract class ObjectServerContract : TargetContract
     [Fact]
     public async Task Backups_taken_over_an_unreliable_network_can_be_restored()
     {
-        var seed = Environment.TickCount;
+        var seed = Seeds.One();
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         await using var server = await StartAsync();
         await using var proxy = new UnreliableProxy(server.Url, seed) { FaultRate = 0.2 };
@@ -141,13 +142,14 @@ public abstract class ObjectServerContract : TargetContract
         Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[1], Cancellation));
 }
 
+[Tier2]
 public sealed class S3TargetTests : ObjectServerContract
 {
     private protected override async Task<IObjectServer> StartAsync() =>
         await S3Server.StartAsync(TestContext.Current.CancellationToken);
 }
 
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class AzureTargetTests(Azurite azurite) : ObjectServerContract
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

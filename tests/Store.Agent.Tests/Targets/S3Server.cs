@@ -3,16 +3,15 @@ using Amazon.S3.Model;
 using Store.Agent.Targets;
 using Xunit;
 
+[assembly: AssemblyFixture(typeof(LocalS3))]
+
 namespace Store.Agent.Tests;
 
-/// <summary>
-/// A dedicated bucket for one test on a real S3 server on loopback. S3_PORT sets the port, which defaults to 17480.
-/// </summary>
+/// <summary>A dedicated bucket for one test on a real S3 server on loopback.</summary>
 sealed class S3Server : IObjectServer
 {
     readonly AmazonS3Client client;
     readonly DirectoryInfo credentials = Directory.CreateTempSubdirectory("s3-test-");
-    bool createsBuckets;
 
     S3Server(Uri url)
     {
@@ -37,26 +36,9 @@ sealed class S3Server : IObjectServer
 
     public string CredentialsDirectory => credentials.FullName;
 
-    /// <summary>Creates the bucket, or skips the test if no S3 server is running.</summary>
     public static async Task<S3Server> StartAsync(CancellationToken cancellationToken)
     {
-        var url = new Uri($"http://127.0.0.1:{Environment.GetEnvironmentVariable("S3_PORT") ?? "17480"}");
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        var isSeaweed = false;
-        try
-        {
-            using var response = await http.GetAsync(url, cancellationToken);
-            isSeaweed =
-                response.Headers.NonValidated.TryGetValues("Server", out var product)
-                && product.ToString().StartsWith("SeaweedFS", StringComparison.Ordinal);
-        }
-        catch (HttpRequestException)
-        {
-            Assert.Skip(
-                $"requires an S3 server at {url} with the access key ID test and the secret access key testsecret"
-            );
-        }
-        var server = new S3Server(url) { createsBuckets = isSeaweed };
+        var server = new S3Server(await LocalS3.UrlAsync());
         await server.client.PutBucketAsync(server.Bucket, cancellationToken);
         return server;
     }
@@ -75,14 +57,7 @@ sealed class S3Server : IObjectServer
 
     public IBackupTarget OpenWithPageSize(int objects) => new S3Target(Location(), objects);
 
-    public LocationOptions MissingLocation
-    {
-        get
-        {
-            Assert.SkipWhen(createsBuckets, "requires an S3 server that does not create a missing bucket on upload");
-            return Location() with { Bucket = "no-such-bucket" };
-        }
-    }
+    public LocationOptions MissingLocation => Location() with { Bucket = "no-such-bucket" };
 
     public string LocationFlag => $"s3://{Bucket}/orders";
 

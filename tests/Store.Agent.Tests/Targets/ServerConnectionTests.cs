@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using LocalCluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -11,6 +10,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests the errors for common flag mistakes when backing up to a self-hosted server.</summary>
+[Tier2]
 public sealed class ServerConnectionTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("connection-test-");

@@ -1,5 +1,4 @@
 using System.Text;
-using LocalCluster;
 using Store.Agent.Targets;
 using Xunit;
 
@@ -78,6 +77,7 @@ public abstract class TargetContract
         });
 }
 
+[Tier2]
 public sealed class DirectoryTargetTests : TargetContract
 {
     protected override async Task UsingAsync(Func<IBackupTarget, Task> test)
@@ -91,8 +91,7 @@ public sealed class DirectoryTargetTests : TargetContract
     [Fact]
     public async Task A_full_disk_is_reported_as_such()
     {
-        if (Environment.UserName != "root")
-            Assert.Skip("mounting a tmpfs requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
         var directory = Directory.CreateTempSubdirectory("target-test-");
         Shell.Run("mount", "-t", "tmpfs", "-o", "size=64k", "none", directory.FullName).Succeeded();
         try

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
@@ -9,7 +8,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests the point-in-time restore of one tenant, from history and from backups.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class TenantRestoreTests(TenantClusterFixture fixture)
     : TenantTestBase(fixture),
         IClassFixture<TenantClusterFixture>

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Xunit;
@@ -89,22 +88,13 @@ public abstract class TenantTestBase(TenantClusterFixture fixture) : IDisposable
         (await Root.Tenants.GetAsync(new() { Name = name }, Call)).Tenant;
 
     /// <summary>Polls a tenant, also during a leader election.</summary>
-    protected async Task<TenantInfo> WaitAsync(string name, Func<TenantInfo, bool> condition)
-    {
-        for (var deadline = DateTime.UtcNow + Timeout; DateTime.UtcNow < deadline; await Task.Delay(10, Cancellation))
-        {
-            try
-            {
-                if (await GetAsync(name) is var tenant && condition(tenant))
-                    return tenant;
-            }
-            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
-            {
-                // The cluster has no leader.
-            }
-        }
-        throw new TimeoutException($"{await GetAsync(name)}\n{Cluster.Members.Logs()}");
-    }
+    protected Task<TenantInfo> WaitAsync(string name, Func<TenantInfo, bool> condition) =>
+        Wait.ForAsync(
+            () => GetAsync(name),
+            condition,
+            Timeout,
+            isTransient: failure => failure is RpcException { StatusCode: StatusCode.Unavailable }
+        );
 
     protected async Task<TenantOperation> WaitUntilActiveAsync(string name) =>
         (await WaitAsync(name, tenant => tenant.State == TenantState.Active)).Operation;

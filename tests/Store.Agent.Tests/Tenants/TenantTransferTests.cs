@@ -1,5 +1,4 @@
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Xunit;
@@ -7,7 +6,7 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>Tests <c>store tenant export</c> and <c>store tenant import</c>, also with a real etcd.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class TenantTransferTests(TenantClusterFixture fixture)
     : TenantTestBase(fixture),
         IClassFixture<TenantClusterFixture>

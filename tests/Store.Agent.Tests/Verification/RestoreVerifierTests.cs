@@ -1,6 +1,5 @@
 using Store.Agent.Format;
 using Store.Agent.Verification;
-using Store.State.Tests;
 using Xunit;
 
 namespace Store.Agent.Tests;

@@ -1,4 +1,3 @@
-using Store.State.Tests;
 using Store.Storage;
 
 namespace Store.Fuzz;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Store.State;
-using Store.State.Tests;
 using Store.Storage;
 
 namespace Store.Fuzz;

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Fuzz;
 

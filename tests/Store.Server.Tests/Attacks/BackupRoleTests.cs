@@ -17,6 +17,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Calls every RPC to verify what an attacker can do with the credentials of a compromised backup agent.
 /// </summary>
+[Tier2]
 public sealed class BackupRoleTests : IAsyncLifetime
 {
     const string Agent = "bob";
@@ -216,8 +217,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         }
         using var snapshot = store.Maintenance.Snapshot(new(), store.Bob, cancellationToken: Token);
         using var copy = new Backup.BackupClient(store.Channel).Copy(new(), store.Bob, cancellationToken: Token);
-        while (await GetQueuedCountAsync() < 2)
-            await Task.Delay(100, Token);
+        await Wait.UntilAsync(async () => await GetQueuedCountAsync() >= 2);
 
         await store.Users.UserRevokeRoleAsync(
             new() { Name = Agent, Role = AuthView.Backup },
@@ -274,7 +274,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
     {
         const string Name = "storecluster_requests_queued_total ";
         using var http = new HttpClient();
-        var page = await http.GetStringAsync(store.Process.Url + "/metrics", Token);
+        var page = await http.GetStringAsync(store.Process.ClientUrl + "/metrics", Token);
         var line = page.Split('\n').Single(line => line.StartsWith(Name, StringComparison.Ordinal));
         return long.Parse(line.AsSpan(Name.Length), CultureInfo.InvariantCulture);
     }

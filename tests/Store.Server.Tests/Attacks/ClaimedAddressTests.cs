@@ -14,6 +14,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Verifies that member addresses come from the Raft log and not from the addresses that callers claim.
 /// </summary>
+[Tier2]
 public sealed class ClaimedAddressTests
 {
     [Fact]
@@ -46,7 +47,10 @@ public sealed class ClaimedAddressTests
         // The leader keeps trying to connect to the stopped member until that member restarts.
         await cluster.StartAsync(absent);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "k", "v")).Error);
-        await UntilAsync(() => Count(cluster[absent]) == 1, "the member catches up at its original address");
+        await Wait.UntilAsync(
+            () => Count(cluster[absent]) == 1,
+            description: "the member catches up at its original address"
+        );
         Assert.False(trap.Pending());
     }
 
@@ -127,12 +131,12 @@ public sealed class ClaimedAddressTests
         // delivered may have the longer log.
         if (cluster[0].Loop.IsLeader)
             await cluster[0].Loop.TransferLeadershipAsync(cluster[1].Identity.MemberId, Cancellation);
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster[1].Loop.Status.Role == RaftRole.Leader,
-            "the member that can dial its peer is the leader"
+            description: "the member that can dial its peer is the leader"
         );
         wire.Partition();
         Assert.Equal(StoreError.None, (await PutAsync(cluster[1], "after", "v")).Error);
-        await UntilAsync(() => Count(cluster[0]) == 2, "the follower has applied the write");
+        await Wait.UntilAsync(() => Count(cluster[0]) == 2, description: "the follower has applied the write");
     }
 }

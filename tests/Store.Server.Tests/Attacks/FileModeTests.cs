@@ -7,6 +7,7 @@ namespace Store.Server.Tests;
 
 /// <summary>Verifies that other users of the machine cannot access the member's files.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+[Tier2]
 public sealed class FileModeTests : IDisposable
 {
     const UnixFileMode Others =
@@ -34,11 +35,11 @@ public sealed class FileModeTests : IDisposable
             Path.Combine(directory, "restored")
         );
         await using (
-            var store = await StoreUnderTest.StartAsync(Token, $"--data-dir={data}", $"--wal-dir={wal}", "--auto-tls")
+            var store = await MemberProcess.StartSingleAsync($"--data-dir={data}", $"--wal-dir={wal}", "--auto-tls")
         )
         {
             using var channel = GrpcChannel.ForAddress(
-                store.Url,
+                store.ClientUrl,
                 new() { HttpClient = TlsClientTests.Http(null), DisposeHttpClient = true }
             );
             await new KV.KVClient(channel).PutAsync(
@@ -51,8 +52,8 @@ public sealed class FileModeTests : IDisposable
                 await file.WriteAsync(piece.Blob.Memory, Token);
         }
 
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             ["snapshot", "restore", snapshot, "--data-dir", restored],
             null,
             Token

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using LocalCluster;
 using Store.Tls;
 using Xunit;
 
@@ -10,6 +9,7 @@ namespace Store.Server.Tests;
 /// Verifies that the chain validator, the client port and the peer port reject forged certificates. The forgeries copy
 /// the name or the serial number of the real CA.
 /// </summary>
+[Tier2]
 public sealed class ForgedCertificateTests : IDisposable
 {
     readonly TestCA ca = new("test-ca");
@@ -58,21 +58,18 @@ public sealed class ForgedCertificateTests : IDisposable
     public async Task A_forged_certificate_is_rejected_on_the_client_port_and_on_the_peer_port()
     {
         var peers = $"https://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [
-                .. files.Flags("server"),
-                .. files.Flags("server", "peer-"),
-                "--client-cert-auth",
-                "--trusted-ca-file=" + files["ca.crt"],
-                "--peer-client-cert-auth",
-                "--peer-trusted-ca-file=" + files["ca.crt"],
-                $"--listen-peer-urls={peers}",
-                $"--initial-advertise-peer-urls={peers}",
-            ]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            .. files.Flags("server", "peer-"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--peer-client-cert-auth",
+            "--peer-trusted-ca-file=" + files["ca.crt"],
+            $"--listen-peer-urls={peers}",
+            $"--initial-advertise-peer-urls={peers}",
+        ]);
         using var known = ca.Sign("known");
-        foreach (var url in new[] { store.Url, peers })
+        foreach (var url in new[] { store.ClientUrl, peers })
         {
             Assert.Contains("etcdserver", await VersionAsync(url, known, null), StringComparison.Ordinal);
             foreach (var (by, includesCA) in Forgeries.Select(row => row.Data))

@@ -7,6 +7,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests leases with many keys. Any client can attach as many keys to a lease as the quota allows.</summary>
+[Tier2]
 public sealed class LargeLeaseTests
 {
     const int KeysPerTxn = 100;
@@ -16,8 +17,8 @@ public sealed class LargeLeaseTests
     [Fact]
     public async Task The_keys_of_a_lease_are_returned_only_if_they_fit_in_the_response_memory_limit()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--max-read-response-bytes=1048576");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--max-read-response-bytes=1048576");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var leases = new Lease.LeaseClient(channel);
         await leases.LeaseGrantAsync(new() { ID = 7, TTL = 1_000 }, cancellationToken: Token);
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -9,6 +8,7 @@ namespace Store.Server.Tests;
 /// Sends a request for every route and RPC to every listener, using every protocol. Verifies that each listener serves
 /// only the routes and RPCs on its allowlist.
 /// </summary>
+[Tier2]
 public sealed class ListenerTests : IDisposable
 {
     /// <summary>
@@ -72,22 +72,19 @@ public sealed class ListenerTests : IDisposable
     public async Task The_metrics_port_and_the_peer_port_serve_only_their_public_routes()
     {
         var (plaintext, secured, peers) = (Url("http"), Url("https"), Url("http"));
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [
-                .. files.Flags("server"),
-                "--client-cert-auth",
-                "--trusted-ca-file=" + files["ca.crt"],
-                $"--listen-metrics-urls={plaintext},{secured}",
-                $"--listen-peer-urls={peers}",
-                $"--initial-advertise-peer-urls={peers}",
-            ]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+            $"--listen-metrics-urls={plaintext},{secured}",
+            $"--listen-peer-urls={peers}",
+            $"--initial-advertise-peer-urls={peers}",
+        ]);
         await AssertServesOnlyAsync(plaintext, Metrics);
         await AssertServesOnlyAsync(secured, Metrics);
         await AssertServesOnlyAsync(peers, Peers);
-        await AssertServesOnlyAsync(store.Url, HttpClients with { HasGrpc = true });
-        foreach (var url in new[] { store.Url, secured })
+        await AssertServesOnlyAsync(store.ClientUrl, HttpClients with { HasGrpc = true });
+        foreach (var url in new[] { store.ClientUrl, secured })
         {
             using var anonymous = TlsClientTests.Http(null);
             await Assert.ThrowsAsync<HttpRequestException>(() => anonymous.GetAsync(url + "/health", Token));
@@ -98,9 +95,9 @@ public sealed class ListenerTests : IDisposable
     public async Task The_gRPC_only_port_and_the_HTTP_only_port_each_serve_only_their_own_protocol()
     {
         var plain = Url("http");
-        await using var store = await StoreUnderTest.StartAsync(Token, $"--listen-client-http-urls={plain}");
+        await using var store = await MemberProcess.StartSingleAsync($"--listen-client-http-urls={plain}");
         await AssertServesOnlyAsync(plain, HttpClients);
-        await AssertServesOnlyAsync(store.Url, new([], HasGrpc: true));
+        await AssertServesOnlyAsync(store.ClientUrl, new([], HasGrpc: true));
     }
 
     async Task AssertServesOnlyAsync(string url, Allowlist list)

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
@@ -12,7 +11,7 @@ namespace Store.Server.Tests;
 
 /// <summary>Tests clients that request more data than fits in a member's memory.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class MemoryAttackTests
 {
     /// <summary>The managed heap limit, which is smaller than the stored data.</summary>

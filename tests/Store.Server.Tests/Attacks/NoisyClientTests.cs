@@ -16,7 +16,7 @@ namespace Store.Server.Tests;
 /// Verifies that one client cannot monopolize shared resources such as request slots, CPU, the server log and the
 /// metrics page.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class NoisyClientTests
 {
     static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(15);
@@ -26,17 +26,17 @@ public sealed class NoisyClientTests
     [Fact]
     public async Task Unfinished_requests_do_not_block_other_requests_from_the_same_client()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--max-client-requests=4");
+        await using var store = await MemberProcess.StartSingleAsync("--max-client-requests=4");
         using var http = TlsClientTests.Http(null);
         for (var i = 0; i < 40; i++)
         {
             // The message header announces 100 bytes that never arrive.
             var content = new UnfinishedMessage(0, 0, 0, 0, 100, 1);
-            _ = http.PostAsync(store.Url + "/etcdserverpb.KV/Put", content, Token);
+            _ = http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Put", content, Token);
             await content.Started;
         }
 
-        using var channel = GrpcChannel.ForAddress(store.Url, new() { HttpClient = http });
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl, new() { HttpClient = http });
         await new KV.KVClient(channel).PutAsync(
             new() { Key = AuthEnabledStore.Text("a") },
             deadline: DateTime.UtcNow + TestTimeout,
@@ -90,7 +90,7 @@ public sealed class NoisyClientTests
         for (var i = 0; i < StreamCount && !watches.Exists(watch => watch.IsCompleted); i++)
         {
             var content = new UnfinishedMessage(message);
-            watches.Add(http.PostAsync(store.Process.Url + "/etcdserverpb.Watch/Watch", content, Token));
+            watches.Add(http.PostAsync(store.Process.ClientUrl + "/etcdserverpb.Watch/Watch", content, Token));
             await Task.WhenAny(content.Started, watches[^1]);
         }
         if (!isUser)
@@ -100,7 +100,7 @@ public sealed class NoisyClientTests
             );
             return;
         }
-        using var channel = GrpcChannel.ForAddress(store.Process.Url, new() { HttpClient = http });
+        using var channel = GrpcChannel.ForAddress(store.Process.ClientUrl, new() { HttpClient = http });
         await new KV.KVClient(channel).PutAsync(
             new() { Key = AuthEnabledStore.Text("a") },
             deadline: DateTime.UtcNow + TestTimeout,
@@ -129,10 +129,12 @@ public sealed class NoisyClientTests
                 .Select(_ => new FragmentedMessage([0, 0, 0, 0, 3], [0x0a, 1, (byte)'a']))
                 .ToList();
             foreach (var request in requests)
-                observers.Add(http.PostAsync(store.Process.Url + "/v3electionpb.Election/Observe", request, Token));
+                observers.Add(
+                    http.PostAsync(store.Process.ClientUrl + "/v3electionpb.Election/Observe", request, Token)
+                );
             await Task.WhenAll(requests.Select(request => request.Sent)).WaitAsync(TestTimeout, Token);
         }
-        using var channel = GrpcChannel.ForAddress(store.Process.Url, new() { HttpClient = http });
+        using var channel = GrpcChannel.ForAddress(store.Process.ClientUrl, new() { HttpClient = http });
         await new KV.KVClient(channel).PutAsync(
             new() { Key = AuthEnabledStore.Text("a") },
             deadline: DateTime.UtcNow + TestTimeout,
@@ -148,8 +150,7 @@ public sealed class NoisyClientTests
     public async Task A_client_cannot_bypass_the_stream_limit_by_opening_more_connections()
     {
         const int StreamsPerConnection = 500;
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             "--memory-budget=256MiB",
             $"--max-concurrent-streams={StreamsPerConnection}"
         );
@@ -162,7 +163,7 @@ public sealed class NoisyClientTests
         {
             var content = new UnfinishedMessage([0, 0, 0, 0, (byte)request.Length, .. request]);
             var http = i < StreamsPerConnection ? first : second;
-            watches.Add(http.PostAsync(store.Url + "/etcdserverpb.Watch/Watch", content, Token));
+            watches.Add(http.PostAsync(store.ClientUrl + "/etcdserverpb.Watch/Watch", content, Token));
             await Task.WhenAny(content.Started, watches[^1]);
             // The member reads the two connections independently, so later streams could overtake the earlier ones.
             if (i == StreamsPerConnection)
@@ -183,7 +184,7 @@ public sealed class NoisyClientTests
         Task[] wrong = [.. Enumerable.Range(0, 100).Select(_ => store.AuthenticateAsync("alice", "wrong"))];
         await Task.WhenAny(wrong);
         using var other = GrpcChannel.ForAddress(
-            store.Process.Url,
+            store.Process.ClientUrl,
             new() { HttpHandler = CreateHandlerFrom("127.0.0.2") }
         );
         await new Auth.AuthClient(other).AuthenticateAsync(
@@ -199,8 +200,8 @@ public sealed class NoisyClientTests
     {
         const int Batch = 128;
         const int Keys = 100 * Batch;
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         for (var i = 0; i < Keys; i += Batch)
         {
@@ -228,7 +229,7 @@ public sealed class NoisyClientTests
         using var http = TlsClientTests.Http(null);
         Assert.DoesNotContain(
             "\nstorecluster_requests_queued_total 0\n",
-            await http.GetStringAsync(store.Url + "/metrics", Token),
+            await http.GetStringAsync(store.ClientUrl + "/metrics", Token),
             StringComparison.Ordinal
         );
     }
@@ -254,17 +255,11 @@ public sealed class NoisyClientTests
         }
     }
 
-    static async Task WaitForWatchStreamsAsync(StoreUnderTest store, int count)
-    {
-        using var http = new HttpClient();
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TestTimeout);
-        var line = $"\netcd_debugging_mvcc_watch_stream_total {count}\n";
-        while (
-            !(await http.GetStringAsync(store.Url + "/metrics", timeout.Token)).Contains(line, StringComparison.Ordinal)
-        )
-            await Task.Delay(20, timeout.Token);
-    }
+    static Task WaitForWatchStreamsAsync(MemberProcess store, int count) =>
+        Wait.UntilAsync(
+            async () => await store.MetricAsync("etcd_debugging_mvcc_watch_stream_total") == count,
+            TestTimeout
+        );
 
     [Fact]
     public async Task Failed_authentication_attempts_do_not_flood_the_log()
@@ -274,17 +269,17 @@ public sealed class NoisyClientTests
         var start = Stopwatch.GetTimestamp();
         for (var i = 0; i < 2 * TokenBucket.LogBurst; i++)
             await Assert.ThrowsAsync<RpcException>(() => store.AuthenticateAsync(i == 0 ? name : "unknown", "wrong"));
-        Assert.Equal(0, await store.Process.StopAsync(Token));
-        Assert.InRange(store.Process.Output.Length, 1, 100_000);
+        Assert.Equal(0, await store.Process.StopAsync());
+        Assert.InRange(store.Process.Log().Length, 1, 100_000);
         // The rate limit refills over time, so a slow machine may log more lines.
         var maxLines = TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1;
-        Assert.InRange(store.Process.Output.Split("invalid authentication").Length - 1, 1, maxLines);
+        Assert.InRange(store.Process.Log().Split("invalid authentication").Length - 1, 1, maxLines);
     }
 
     [Fact]
     public async Task A_client_that_never_reads_its_metrics_responses_does_not_block_other_scrapers()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
         var requests = string.Concat(Enumerable.Repeat("GET /metrics HTTP/1.1\r\nHost: store\r\n\r\n", 2_000));
@@ -294,25 +289,27 @@ public sealed class NoisyClientTests
         for (var (before, now) = (-1, 0); now == 0 || now != before; (before, now) = (now, client.Available))
             await Task.Delay(200, Token);
         for (var i = 0; i < 5; i++)
-            Assert.NotEmpty(await http.GetStringAsync(store.Url + "/metrics", Token));
+            Assert.NotEmpty(await http.GetStringAsync(store.ClientUrl + "/metrics", Token));
     }
 
     [Fact]
     public async Task A_connection_has_at_most_one_metrics_request_in_flight()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var greedy = TlsClientTests.Http(null);
         Task[] unread =
         [
             .. Enumerable
                 .Range(0, 50)
-                .Select(_ => greedy.GetAsync(store.Url + "/metrics", HttpCompletionOption.ResponseHeadersRead, Token)),
+                .Select(_ =>
+                    greedy.GetAsync(store.ClientUrl + "/metrics", HttpCompletionOption.ResponseHeadersRead, Token)
+                ),
         ];
         await Task.WhenAny(unread);
         using var http = TlsClientTests.Http(null);
         Assert.Contains(
             "\npromhttp_metric_handler_requests_in_flight 2\n",
-            await http.GetStringAsync(store.Url + "/metrics", Token),
+            await http.GetStringAsync(store.ClientUrl + "/metrics", Token),
             StringComparison.Ordinal
         );
     }

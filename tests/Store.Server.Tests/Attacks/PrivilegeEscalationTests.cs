@@ -1,5 +1,4 @@
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3electionpb;
@@ -13,6 +12,7 @@ namespace Store.Server.Tests;
 /// Verifies that a user with limited permissions cannot bypass them. <see cref="RpcAuthorizationTests"/> covers watches
 /// on an open-ended range (CVE-2026-73499).
 /// </summary>
+[Tier2]
 public sealed class PrivilegeEscalationTests : IAsyncLifetime
 {
     AuthEnabledStore store = null!;
@@ -95,7 +95,7 @@ public sealed class PrivilegeEscalationTests : IAsyncLifetime
             }
         )
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Process.Url}/v3/{path}")
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Process.ClientUrl}/v3/{path}")
             {
                 Content = new StringContent(body),
             };
@@ -244,6 +244,7 @@ public sealed class PrivilegeEscalationTests : IAsyncLifetime
 }
 
 /// <summary>Covers GHSA-3wh4-j44w-pg92 and other misuse of client certificates on the HTTP-only ports.</summary>
+[Tier2]
 public sealed class HttpPortCertificateTests : IDisposable
 {
     readonly TestCA ca = new("test-ca");
@@ -260,17 +261,14 @@ public sealed class HttpPortCertificateTests : IDisposable
         files.Write("ca.crt", ca.Pem);
         files.Write("crl.pem", ca.Revoke(revoked));
         var plain = $"https://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [
-                .. files.Flags("server"),
-                "--bcrypt-cost=4",
-                "--client-cert-auth",
-                "--trusted-ca-file=" + files["ca.crt"],
-                "--client-crl-file=" + files["crl.pem"],
-                $"--listen-client-http-urls={plain}",
-            ]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--bcrypt-cost=4",
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--client-crl-file=" + files["crl.pem"],
+            $"--listen-client-http-urls={plain}",
+        ]);
         using var revokedClient = TlsClientTests.Http(revoked, new(1, 1));
         await Assert.ThrowsAsync<HttpRequestException>(() => revokedClient.GetStringAsync(plain + "/version", Token));
 

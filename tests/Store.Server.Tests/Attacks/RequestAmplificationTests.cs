@@ -7,7 +7,6 @@ using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Wire;
@@ -16,7 +15,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests small or unfinished requests that could consume a large share of the member's resources.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class RequestAmplificationTests
 {
     const int Requests = 10;
@@ -28,7 +27,7 @@ public sealed class RequestAmplificationTests
     [Fact]
     public async Task A_2_KB_request_that_decompresses_to_a_million_comparisons_is_not_deserialized()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var http = TlsClientTests.Http(null);
         var compressed = Compress([.. Enumerable.Repeat<byte[]>([0x0a, 0], Parts).SelectMany(bytes => bytes)]);
         Assert.InRange(compressed.Length, 1, 4_000);
@@ -36,7 +35,7 @@ public sealed class RequestAmplificationTests
         for (var i = 0; i < Requests; i++)
         {
             using var content = CreateGrpcContent(compressed);
-            using var response = await http.PostAsync(store.Url + "/etcdserverpb.KV/Txn", content, Token);
+            using var response = await http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Txn", content, Token);
             Assert.Equal(TooManyOperationsError, Assert.Single(response.Headers.GetValues("grpc-message")));
         }
         Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * 30L << 20);
@@ -55,13 +54,12 @@ public sealed class RequestAmplificationTests
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 2, Token);
         cluster[1].Kill();
         using var http = TlsClientTests.Http(null);
-        while (
-            !(await http.GetStringAsync(cluster[0].ClientUrl + "/metrics", Token)).Contains(
+        await Wait.UntilAsync(async () =>
+            (await http.GetStringAsync(cluster[0].ClientUrl + "/metrics", Token)).Contains(
                 NoLeaderMetric,
                 StringComparison.Ordinal
             )
-        )
-            await Task.Delay(50, Token);
+        );
         var before = cluster[0].ResidentBytes();
 
         var compressed = Compress(new RangeRequest { Key = ByteString.CopyFrom(new byte[KeyBytes]) }.ToByteArray());
@@ -97,7 +95,7 @@ public sealed class RequestAmplificationTests
         string method
     )
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var http = TlsClientTests.Http(null);
         // The message is a valid watch request for "a", followed by empty groups with a field number that no message
         // uses.
@@ -109,7 +107,7 @@ public sealed class RequestAmplificationTests
         var before = await GetAllocatedBytesAsync(http, store);
         for (var i = 0; i < Requests; i++)
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Url}/{method}")
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.ClientUrl}/{method}")
             {
                 Content = CreateGrpcContent(compressed),
                 Version = HttpVersion.Version20,
@@ -123,13 +121,13 @@ public sealed class RequestAmplificationTests
     [Fact]
     public async Task A_JSON_request_with_a_million_comparisons_is_not_deserialized()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var http = new HttpClient();
         var text = $$"""{"compare":[{{string.Join(',', Enumerable.Repeat("{}", Parts))}}]}""";
         var before = await GetAllocatedBytesAsync(http, store);
         for (var i = 0; i < Requests; i++)
         {
-            using var response = await http.PostAsync(store.Url + "/v3/kv/txn", new StringContent(text), Token);
+            using var response = await http.PostAsync(store.ClientUrl + "/v3/kv/txn", new StringContent(text), Token);
             Assert.Contains(
                 TooManyOperationsError,
                 await response.Content.ReadAsStringAsync(Token),
@@ -192,8 +190,8 @@ public sealed class RequestAmplificationTests
     public async Task A_read_only_transaction_that_scans_too_many_keys_is_rejected()
     {
         const int Batch = 128;
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         for (var i = 0; i < 8_000; i += Batch)
         {
@@ -227,8 +225,8 @@ public sealed class RequestAmplificationTests
     public async Task The_total_size_of_users_and_roles_is_limited()
     {
         const int KeyBytes = 900_000;
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var users = new Auth.AuthClient(channel);
         string? rejection = null;
         var roles = 0;
@@ -266,8 +264,8 @@ public sealed class RequestAmplificationTests
     public async Task The_watchers_of_one_client_use_at_most_half_of_the_client_memory_budget()
     {
         const int KeyBytes = 1 << 20;
-        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=256MiB");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--memory-budget=256MiB");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
         var watchers = 0;
         for (; ; watchers++)
@@ -322,10 +320,10 @@ public sealed class RequestAmplificationTests
         return compressed.ToArray();
     }
 
-    static async Task<long> GetAllocatedBytesAsync(HttpClient http, StoreUnderTest store)
+    static async Task<long> GetAllocatedBytesAsync(HttpClient http, MemberProcess store)
     {
         const string Name = "\ndotnet_gc_heap_total_allocated_bytes_total ";
-        var page = await http.GetStringAsync(store.Url + "/metrics", Token);
+        var page = await http.GetStringAsync(store.ClientUrl + "/metrics", Token);
         var start = page.IndexOf(Name, StringComparison.Ordinal) + Name.Length;
         return (long)double.Parse(page.AsSpan(start, page.IndexOf('\n', start) - start), CultureInfo.InvariantCulture);
     }

@@ -11,6 +11,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests a compromised backup agent that waits for the root user to request historical values.</summary>
+[Tier2]
 public sealed class RogueAgentTests : IAsyncLifetime
 {
     AuthEnabledStore store = null!;
@@ -91,8 +92,8 @@ public sealed class RogueAgentTests : IAsyncLifetime
             cancellationToken: Token
         );
         // A connection is attributed to the user that last authenticated on it, so each user gets its own channel.
-        using var agentChannel = GrpcChannel.ForAddress(store.Process.Url);
-        using var aliceChannel = GrpcChannel.ForAddress(store.Process.Url);
+        using var agentChannel = GrpcChannel.ForAddress(store.Process.ClientUrl);
+        using var aliceChannel = GrpcChannel.ForAddress(store.Process.ClientUrl);
         var agent = new Backup.BackupClient(agentChannel);
         List<Task<long>> queries = [NextAsync(), NextAsync()];
         for (var i = 0; i < 10; i++)

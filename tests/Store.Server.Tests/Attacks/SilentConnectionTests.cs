@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Net.Connections;
 using Store.Net.Listeners;
 using Store.Node.Memory;
@@ -12,7 +11,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests clients that open connections and send nothing (CVE-2026-73500).</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class SilentConnectionTests : IDisposable
 {
     /// <summary>The smallest memory budget that a member accepts.</summary>
@@ -32,19 +31,20 @@ public sealed class SilentConnectionTests : IDisposable
     [InlineData(true)]
     public async Task A_flood_of_silent_connections_does_not_block_other_clients(bool secured)
     {
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [Budget, .. secured ? files.Flags("server") : []]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([Budget, .. secured ? files.Flags("server") : []]);
         for (var i = 0; i < Memory.Connections / 4 / ConnectionLimit.PendingBytes + 100; i++)
             open.Add(await ConnectAsync(store.ClientPort));
         using var http = TlsClientTests.Http(null);
-        Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
+        Assert.Contains(
+            "true",
+            await http.GetStringAsync(store.ClientUrl + "/health", Token),
+            StringComparison.Ordinal
+        );
         // Connections are evicted long before their timeout, oldest first.
         Assert.Equal(0, await ReadOrCloseAsync(open[0]).WaitAsync(TimeSpan.FromSeconds(5), Token));
         Assert.DoesNotContain(
             "storecluster_connections_evicted_total 0",
-            await http.GetStringAsync(store.Url + "/metrics", Token),
+            await http.GetStringAsync(store.ClientUrl + "/metrics", Token),
             StringComparison.Ordinal
         );
     }
@@ -52,8 +52,8 @@ public sealed class SilentConnectionTests : IDisposable
     [Fact]
     public async Task Connections_that_go_idle_after_one_request_are_evicted_but_watch_connections_are_kept()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, Budget);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync(Budget);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
         await watch.RequestStream.WriteAsync(
             new() { CreateRequest = new() { Key = AuthEnabledStore.Text("a") } },
@@ -92,7 +92,7 @@ public sealed class SilentConnectionTests : IDisposable
     [Fact]
     public async Task A_connection_that_sends_no_request_after_the_TLS_handshake_is_closed()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
+        await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
         using var client = await ConnectAsync(store.ClientPort);
         await using var tls = new SslStream(client.GetStream(), false, (_, certificate, _, _) =>
             certificate is not null

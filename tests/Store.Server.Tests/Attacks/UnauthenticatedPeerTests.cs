@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Node.Peers;
 using Store.Node.Replication;
@@ -13,6 +12,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests an attacker who impersonates a member on a plaintext peer port in order to write as root.</summary>
+[Tier2]
 public sealed class UnauthenticatedPeerTests
 {
     const string UnauthenticatedPeersError = "peer connections are not authenticated";
@@ -40,9 +40,9 @@ public sealed class UnauthenticatedPeerTests
         await using var cluster = await NodeCluster.StartAsync(2);
         var leader = await cluster.LeaderAsync();
         var self = leader.Identity;
-        await NodeCluster.UntilAsync(
+        await Wait.UntilAsync(
             () => Enumerable.Range(0, 2).All(i => cluster[i].Loop.Status.Leader == self.MemberId),
-            "both members know the leader"
+            description: "both members know the leader"
         );
         var (attacker, term) = (new NodeId(4711), leader.Loop.Status.Term);
         var dialer = new PeerDialer(self.ClusterId, attacker, [], new(null, from: null, NullLogger.Instance));
@@ -65,9 +65,9 @@ public sealed class UnauthenticatedPeerTests
                 var frames = new FrameBuffer();
                 MessageCodec.Write(frames, message);
                 await connection.WriteAsync(frames.WrittenMemory, Token);
-                await NodeCluster.UntilAsync(
+                await Wait.UntilAsync(
                     () => PeerMetrics.MessagesRejected.Value > before,
-                    $"{message} is rejected"
+                    description: $"{message} is rejected"
                 );
             }
         }
@@ -133,14 +133,13 @@ public sealed class UnauthenticatedPeerTests
     )
     {
         var peerPort = Ports.Allocate();
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             "--bcrypt-cost=4",
             $"--listen-peer-urls=http://0.0.0.0:{peerPort}",
             $"--initial-advertise-peer-urls=http://127.0.0.1:{peerPort}",
             $"--allow-unauthenticated-peers={allowed}"
         );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var users = new Auth.AuthClient(channel);
         await users.UserAddAsync(new() { Name = "root", Password = "r" }, cancellationToken: Token);
         await users.UserGrantRoleAsync(new() { User = "root", Role = "root" }, cancellationToken: Token);

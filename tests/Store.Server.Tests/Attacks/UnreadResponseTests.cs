@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Net.Listeners;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -11,7 +10,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests clients that request large responses and never read them.</summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class UnreadResponseTests
 {
     const int ValueBytes = 1_000_000;
@@ -25,10 +24,7 @@ public sealed class UnreadResponseTests
     public async Task The_metrics_port_closes_an_HTTP2_connection_that_has_a_zero_flow_control_window()
     {
         var port = Ports.Allocate();
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            $"--listen-metrics-urls=http://127.0.0.1:{port}"
-        );
+        await using var store = await MemberProcess.StartSingleAsync($"--listen-metrics-urls=http://127.0.0.1:{port}");
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, Token);
         const byte Headers = 1,
@@ -54,7 +50,7 @@ public sealed class UnreadResponseTests
     [Fact]
     public async Task A_client_that_requests_pages_and_never_reads_them_is_disconnected()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
+        await using var store = await MemberProcess.StartSingleAsync("--client-io-timeout=1s");
         using var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
         const string Request = "GET /console/libraries.js HTTP/1.1\r\nHost: store\r\n\r\n";
@@ -68,14 +64,14 @@ public sealed class UnreadResponseTests
     [InlineData("Observe")]
     public async Task Unread_Leader_and_Observe_responses_are_aborted(string method)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--client-io-timeout=1s");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         await PutAsync(channel, "e/1");
         using var http = TlsClientTests.Http(null);
         // The request encodes the election name "e".
         using var content = new ByteArrayContent([0, 0, 0, 0, 3, 0x0a, 1, (byte)'e']);
         content.Headers.ContentType = new("application/grpc");
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Url}/v3electionpb.Election/{method}")
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.ClientUrl}/v3electionpb.Election/{method}")
         {
             Content = content,
             Version = HttpVersion.Version20,
@@ -88,8 +84,8 @@ public sealed class UnreadResponseTests
     [Fact]
     public async Task Unread_snapshots_are_aborted_so_that_another_snapshot_can_proceed()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--client-io-timeout=1s");
-        using var channel = GrpcChannel.ForAddress(store.Url, new() { MaxReceiveMessageSize = null });
+        await using var store = await MemberProcess.StartSingleAsync("--client-io-timeout=1s");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl, new() { MaxReceiveMessageSize = null });
         await PutAsync(channel, "a");
         var maintenance = new Maintenance.MaintenanceClient(channel);
         List<AsyncServerStreamingCall<SnapshotResponse>> unread = [];
@@ -128,8 +124,7 @@ public sealed class UnreadResponseTests
         }
         var before = cluster[0].ResidentBytes();
         await PutAsync(channel, "a");
-        while (cluster[0].ResidentBytes() < before + ValueBytes)
-            await Task.Delay(100, Token);
+        await Wait.UntilAsync(() => cluster[0].ResidentBytes() >= before + ValueBytes);
         // Wait until memory usage stops growing.
         for (var (last, now) = (0L, before); now > last + (1 << 20); (last, now) = (now, cluster[0].ResidentBytes()))
             await Task.Delay(1_000, Token);
@@ -142,8 +137,8 @@ public sealed class UnreadResponseTests
     [Fact]
     public async Task A_watcher_receives_large_events_that_follow_medium_sized_events()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         int[] sizes = [40 << 10, 100 << 10, 1, 32 << 10, 70 << 10, 1 << 20, 5];
         foreach (var size in sizes)
             await PutAsync(channel, "a", size);
@@ -168,17 +163,6 @@ public sealed class UnreadResponseTests
         );
 
     /// <summary>Waits until the member has aborted a response that a client did not read.</summary>
-    static async Task WaitForAbortedResponseAsync(StoreUnderTest store)
-    {
-        using var http = new HttpClient();
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TestTimeout);
-        while (
-            (await http.GetStringAsync(store.Url + "/metrics", timeout.Token)).Contains(
-                "\nstorecluster_responses_aborted_total 0\n",
-                StringComparison.Ordinal
-            )
-        )
-            await Task.Delay(100, timeout.Token);
-    }
+    static Task WaitForAbortedResponseAsync(MemberProcess store) =>
+        Wait.UntilAsync(async () => await store.MetricAsync("storecluster_responses_aborted_total") > 0, TestTimeout);
 }

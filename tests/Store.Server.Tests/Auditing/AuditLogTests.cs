@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Grpc.Core;
-using LocalCluster;
 using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Audit;
@@ -11,6 +10,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class AuditLogTests : IDisposable
 {
     const string Secret = "confidential-value";
@@ -33,7 +33,7 @@ public sealed class AuditLogTests : IDisposable
             $"--listen-metrics-urls={metrics}"
         );
         await SendSampleRequestsAsync(store, metrics);
-        await store.Process.StopAsync(Token);
+        await store.Process.StopAsync();
 
         var text = await File.ReadAllTextAsync(LogPath, Token);
         Assert.DoesNotContain(Secret, text, StringComparison.Ordinal);
@@ -95,9 +95,9 @@ public sealed class AuditLogTests : IDisposable
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", store.Root.GetValue("token"));
         http.DefaultRequestHeaders.Add("Grpc-Metadata-Content-Type", "Application/grpc");
         using var body = new StringContent("{}");
-        using var snapshot = await http.PostAsync(store.Process.Url + "/v3/maintenance/snapshot", body, Token);
+        using var snapshot = await http.PostAsync(store.Process.ClientUrl + "/v3/maintenance/snapshot", body, Token);
         Assert.True(snapshot.IsSuccessStatusCode);
-        await store.Process.StopAsync(Token);
+        await store.Process.StopAsync();
 
         Assert.Equal(
             ["ResponseStarted root gateway", "ResponseComplete root gateway"],
@@ -187,7 +187,11 @@ public sealed class AuditLogTests : IDisposable
         using var http = new HttpClient();
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", store.Alice.GetValue("token"));
         var body = $$"""{"key":"YQ==","value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret))}}"}""";
-        using var response = await http.PostAsync(store.Process.Url + "/v3/kv/put", new StringContent(body), Token);
+        using var response = await http.PostAsync(
+            store.Process.ClientUrl + "/v3/kv/put",
+            new StringContent(body),
+            Token
+        );
         Assert.True(response.IsSuccessStatusCode);
         await http.GetStringAsync(metrics + "/health", Token);
         using var elsewhere = await http.PostAsync(metrics + "/v3/kv/range", new StringContent(body), Token);
@@ -209,7 +213,7 @@ public sealed class AuditLogTests : IDisposable
             for (var i = 0; i < 20; i++)
                 log.Add(line);
             output.Unblock.Set();
-            await TlsClientTests.Until(() => output.Lines >= 17);
+            await Wait.UntilAsync(() => output.Lines >= 17);
             log.Add("last\n"u8);
         }
 

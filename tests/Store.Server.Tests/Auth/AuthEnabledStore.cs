@@ -13,13 +13,13 @@ namespace Store.Server.Tests;
 /// </summary>
 sealed class AuthEnabledStore : IAsyncDisposable
 {
-    AuthEnabledStore(StoreUnderTest process)
+    AuthEnabledStore(MemberProcess process)
     {
         Process = process;
-        Channel = GrpcChannel.ForAddress(process.Url);
+        Channel = GrpcChannel.ForAddress(process.ClientUrl);
     }
 
-    public StoreUnderTest Process { get; }
+    public MemberProcess Process { get; }
 
     public GrpcChannel Channel { get; }
 
@@ -41,7 +41,7 @@ sealed class AuthEnabledStore : IAsyncDisposable
 
     public static async Task<AuthEnabledStore> StartAsync(params string[] flags)
     {
-        var store = new AuthEnabledStore(await StoreUnderTest.StartAsync(Token, ["--bcrypt-cost=4", .. flags]));
+        var store = new AuthEnabledStore(await MemberProcess.StartSingleAsync(["--bcrypt-cost=4", .. flags]));
         try
         {
             await store.SetUpAsync();

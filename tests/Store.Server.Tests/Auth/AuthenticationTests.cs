@@ -7,6 +7,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests authentication, tokens and passwords on a real member.</summary>
+[Tier2]
 public sealed class AuthenticationTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("token-keys-").FullName;
@@ -171,7 +172,7 @@ public sealed class AuthenticationTests : IDisposable
             cancellationToken: Token
         );
         await store.PutAsync("a", store.Alice);
-        Assert.Equal(0, await store.Process.StopAsync(Token));
+        Assert.Equal(0, await store.Process.StopAsync());
         string[] secrets =
         [
             "root-secret",
@@ -186,10 +187,10 @@ public sealed class AuthenticationTests : IDisposable
         foreach (var secret in secrets)
         {
             Assert.DoesNotContain(contents, text => text.Contains(secret, StringComparison.Ordinal));
-            Assert.DoesNotContain(secret, store.Process.Output, StringComparison.Ordinal);
+            Assert.DoesNotContain(secret, store.Process.Log(), StringComparison.Ordinal);
         }
 
-        Assert.DoesNotContain(store.Alice.GetValue("token")!, store.Process.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(store.Alice.GetValue("token")!, store.Process.Log(), StringComparison.Ordinal);
     }
 
     static Task AssertInvalidTokenAsync(Func<Task> call) =>

@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
@@ -11,6 +10,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Verifies on a real member that a client without a token is identified by its verified certificate.
 /// </summary>
+[Tier2]
 public sealed class CertificateAuthenticationTests : IDisposable
 {
     readonly TestCA ca = new("test-ca");
@@ -30,10 +30,12 @@ public sealed class CertificateAuthenticationTests : IDisposable
         using var rootCertificate = ca.Sign("root");
         using var machineCertificate = ca.Sign("machine");
         using var unknownUserCertificate = ca.Sign("stranger");
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"], "--bcrypt-cost=4"]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--bcrypt-cost=4",
+        ]);
         using var root = Open(store, rootCertificate);
         using var machine = Open(store, machineCertificate);
         using var unknownUser = Open(store, unknownUserCertificate);
@@ -60,10 +62,12 @@ public sealed class CertificateAuthenticationTests : IDisposable
     public async Task The_gateway_rejects_a_client_certificate_with_a_common_name_when_authentication_is_on()
     {
         using var rootCertificate = ca.Sign("root");
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"], "--bcrypt-cost=4"]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--bcrypt-cost=4",
+        ]);
         using var root = Open(store, rootCertificate);
         using var http = TlsClientTests.Http(rootCertificate);
         Assert.Equal(200, await GetStatusCodeAsync("/v3/kv/range"));
@@ -77,7 +81,7 @@ public sealed class CertificateAuthenticationTests : IDisposable
         using var console = TlsClientTests.Http(rootCertificate);
         console.DefaultRequestHeaders.Add("Sec-Fetch-Site", "same-origin");
         using var range = new StringContent("""{"key":"YQ=="}""");
-        using var anonymous = await console.PostAsync(store.Url + "/v3/kv/range", range, Token);
+        using var anonymous = await console.PostAsync(store.ClientUrl + "/v3/kv/range", range, Token);
         Assert.Contains(
             "user name is empty",
             await anonymous.Content.ReadAsStringAsync(Token),
@@ -88,8 +92,8 @@ public sealed class CertificateAuthenticationTests : IDisposable
         {
             using var response = await (
                 path == "/health"
-                    ? http.GetAsync(store.Url + path, Token)
-                    : http.PostAsync(store.Url + path, new StringContent("""{"key":"YQ=="}"""), Token)
+                    ? http.GetAsync(store.ClientUrl + path, Token)
+                    : http.PostAsync(store.ClientUrl + path, new StringContent("""{"key":"YQ=="}"""), Token)
             );
             if ((int)response.StatusCode == 400)
                 Assert.Equal(
@@ -104,10 +108,11 @@ public sealed class CertificateAuthenticationTests : IDisposable
     public async Task A_trusted_CA_without_client_cert_auth_requires_certificates_but_ignores_their_names()
     {
         using var certificate = ca.Sign("root");
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--trusted-ca-file=" + files["ca.crt"], "--bcrypt-cost=4"]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--bcrypt-cost=4",
+        ]);
         using var channel = Open(store, certificate);
         await EnableAsync(new(channel));
         await AssertUserNameEmptyAsync(() => PutAsync(channel, "machine"));
@@ -119,9 +124,9 @@ public sealed class CertificateAuthenticationTests : IDisposable
         ca.Dispose();
     }
 
-    static GrpcChannel Open(StoreUnderTest store, X509Certificate2 certificate) =>
+    static GrpcChannel Open(MemberProcess store, X509Certificate2 certificate) =>
         GrpcChannel.ForAddress(
-            store.Url,
+            store.ClientUrl,
             new() { HttpClient = TlsClientTests.Http(certificate), DisposeHttpClient = true }
         );
 

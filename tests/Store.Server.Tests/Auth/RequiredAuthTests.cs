@@ -11,11 +11,12 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Tests --require-auth and the features that the operator uses to enable authentication safely, on a real member.
 /// </summary>
+[Tier2]
 public sealed class RequiredAuthTests : IAsyncLifetime
 {
     static readonly Metadata Setup = new() { { AuthSetup.PasswordHeader, "setup-secret" } };
 
-    StoreUnderTest store = null!;
+    MemberProcess store = null!;
     GrpcChannel channel = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -26,13 +27,12 @@ public sealed class RequiredAuthTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        store = await StoreUnderTest.StartAsync(
-            ("STORE_AUTH_SETUP_PASSWORD", "setup-secret"),
-            Token,
+        store = await MemberProcess.StartSingleWithAsync(
+            [("STORE_AUTH_SETUP_PASSWORD", "setup-secret")],
             "--require-auth",
             "--bcrypt-cost=4"
         );
-        channel = GrpcChannel.ForAddress(store.Url);
+        channel = GrpcChannel.ForAddress(store.ClientUrl);
     }
 
     [Fact]
@@ -55,15 +55,15 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         using var http = new HttpClient();
         foreach (var path in new[] { "/v3/kv/range", "/v3/maintenance/snapshot" })
         {
-            using var response = await http.PostAsync(store.Url + path, new StringContent("{}"), Token);
+            using var response = await http.PostAsync(store.ClientUrl + path, new StringContent("{}"), Token);
             Assert.Contains(
                 "has not been enabled yet",
                 await response.Content.ReadAsStringAsync(Token),
                 StringComparison.Ordinal
             );
         }
-        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(store.Url + "/readyz", Token)).StatusCode);
-        Assert.DoesNotContain("setup-secret", store.Output, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(store.ClientUrl + "/readyz", Token)).StatusCode);
+        Assert.DoesNotContain("setup-secret", store.Log(), StringComparison.Ordinal);
 
         static Task AssertAuthRequiredAsync(Func<Task> call) =>
             AssertRejectedAsync(

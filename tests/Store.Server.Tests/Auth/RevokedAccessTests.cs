@@ -14,6 +14,7 @@ using LockClient = Store.Protocol.V3lockpb.Lock.LockClient;
 namespace Store.Server.Tests;
 
 /// <summary>Verifies what a real member returns to a caller that has no permission or has lost it.</summary>
+[Tier2]
 public sealed class RevokedAccessTests
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -53,7 +54,7 @@ public sealed class RevokedAccessTests
         );
         Assert.True(await observe.ResponseStream.MoveNext(Token));
         using var http = new HttpClient();
-        using var request = new HttpRequestMessage(HttpMethod.Post, store.Process.Url + "/v3/watch")
+        using var request = new HttpRequestMessage(HttpMethod.Post, store.Process.ClientUrl + "/v3/watch")
         {
             Content = new StringContent("""{"create_request":{"key":"Yg=="}}"""),
         };
@@ -101,14 +102,14 @@ public sealed class RevokedAccessTests
             }
         )
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, $"{store.Process.Url}{path}?seconds=1");
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"{store.Process.ClientUrl}{path}?seconds=1");
             if (caller.GetValue("token") is { } token)
                 request.Headers.TryAddWithoutValidation("Authorization", token);
             using var response = await http.SendAsync(request, Token);
             Assert.Equal((path, expected), (path, response.StatusCode));
         }
         Assert.NotEmpty(await DebugSocket.GetAsync(store.Process.DirectoryPath, "/debug/requests", Token));
-        Assert.NotEmpty(await http.GetStringAsync(store.Process.Url + "/health", Token));
+        Assert.NotEmpty(await http.GetStringAsync(store.Process.ClientUrl + "/health", Token));
     }
 
     [Fact]
@@ -140,7 +141,7 @@ public sealed class RevokedAccessTests
             );
         int CountSuppressed() =>
             lines.Sum(line => line.TryGetProperty("suppressed", out var count) ? count.GetInt32() : 0);
-        await TlsClientTests.Until(() =>
+        await Wait.UntilAsync(() =>
         {
             lines = [.. File.ReadAllText(path).Split('\n').SkipLast(1).Select(line => JsonElement.Parse(line))];
             return LinesFor("root", "Txn").Count == 1

@@ -10,7 +10,7 @@ namespace Store.Server.Tests;
 /// Verifies on a real member which users can call each RPC. AuthorizationTests checks what each permission covers in
 /// the state machine.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class RpcAuthorizationTests : IAsyncLifetime
 {
     AuthEnabledStore store = null!;
@@ -74,7 +74,7 @@ public sealed class RpcAuthorizationTests : IAsyncLifetime
     public async Task The_gateway_reports_an_invalid_token_in_the_WWW_Authenticate_header()
     {
         using var http = new HttpClient();
-        using var request = new HttpRequestMessage(HttpMethod.Post, store.Process.Url + "/v3/kv/range")
+        using var request = new HttpRequestMessage(HttpMethod.Post, store.Process.ClientUrl + "/v3/kv/range")
         {
             Content = new StringContent("""{"key":"YQ=="}"""),
         };
@@ -102,7 +102,7 @@ public sealed class RpcAuthorizationTests : IAsyncLifetime
     {
         using var http = new HttpClient();
         using var response = await http.PostAsync(
-            $"{store.Process.Url}/v3/{path}",
+            $"{store.Process.ClientUrl}/v3/{path}",
             new StringContent("""{"ID":7,"key":"YQ=="}"""),
             Token
         );
@@ -324,8 +324,7 @@ public sealed class RpcAuthorizationTests : IAsyncLifetime
     {
         var lease = await store.Leases.LeaseGrantAsync(new() { TTL = 5 }, store.Alice, cancellationToken: Token);
         await store.PutAsync("a", store.Alice, lease.ID);
-        while ((await store.GetAsync("a", store.Alice)).Kvs.Count > 0)
-            await Task.Delay(50, Token);
+        await Wait.UntilAsync(async () => (await store.GetAsync("a", store.Alice)).Kvs.Count <= 0);
     }
 
     /// <summary>Covers CVE-2026-33413, in which several of these calls were not authorized.</summary>

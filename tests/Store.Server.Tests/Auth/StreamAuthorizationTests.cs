@@ -10,6 +10,7 @@ namespace Store.Server.Tests;
 /// Tests permissions that change between two authorization checks of a stream. No checks run while the client is not
 /// reading, so a permission can be granted and revoked again before the next check.
 /// </summary>
+[Tier2]
 public sealed class StreamAuthorizationTests
 {
     [Fact]

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -65,15 +64,15 @@ public class CommandTreeTests
     public async Task On_a_terminal_store_without_arguments_first_prints_a_startup_notice_and_a_help_hint()
     {
         var directory = Directory.CreateTempSubdirectory("typed-alone-").FullName;
-        await using var other = await StoreUnderTest.StartAsync(TestContext.Current.CancellationToken);
+        await using var other = await MemberProcess.StartSingleAsync();
         // The client port is already in use, so the member exits.
-        var (code, output, _) = await StoreUnderTest.OnTerminalAsync(
+        var (code, output, _) = await Commands.OnTerminalAsync(
             "",
             "",
             TestContext.Current.CancellationToken,
             ("ETCD_DATA_DIR", directory),
-            ("ETCD_LISTEN_CLIENT_URLS", other.Url),
-            ("ETCD_ADVERTISE_CLIENT_URLS", other.Url),
+            ("ETCD_LISTEN_CLIENT_URLS", other.ClientUrl),
+            ("ETCD_ADVERTISE_CLIENT_URLS", other.ClientUrl),
             ("ETCD_LISTEN_PEER_URLS", $"http://127.0.0.1:{Ports.Allocate()}")
         );
         Directory.Delete(directory, recursive: true);
@@ -85,5 +84,5 @@ public class CommandTreeTests
     }
 
     static Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
-        StoreUnderTest.RunAsync(StoreUnderTest.Executable, arguments, null, TestContext.Current.CancellationToken);
+        Commands.RunAsync(Binaries.Store, arguments, null, TestContext.Current.CancellationToken);
 }

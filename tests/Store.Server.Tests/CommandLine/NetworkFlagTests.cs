@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Config;
 using Store.Net.Dialing;
@@ -8,6 +7,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class NetworkFlagTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -111,8 +111,8 @@ public sealed class NetworkFlagTests
     public async Task A_local_address_that_does_not_belong_to_this_machine_is_rejected()
     {
         const string url = "http://192.0.2.7:2380";
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             [
                 "--set-member-localaddr",
                 $"--initial-advertise-peer-urls={url}",
@@ -142,8 +142,8 @@ public sealed class NetworkFlagTests
             $"--listen-peer-urls={peer}",
             $"--initial-advertise-peer-urls={peer}",
         ];
-        await using var one = await StoreUnderTest.StartAsync(Token, [.. ports, "--socket-reuse-port"]);
-        await using (await StoreUnderTest.StartAsync(Token, [.. ports, "--socket-reuse-port"]))
+        await using var one = await MemberProcess.StartSingleAsync([.. ports, "--socket-reuse-port"]);
+        await using (await MemberProcess.StartSingleAsync([.. ports, "--socket-reuse-port"]))
         {
             // Either process may serve each request.
             for (var n = 0; n < 8; n++)
@@ -157,9 +157,9 @@ public sealed class NetworkFlagTests
             }
         }
 
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            [.. ports, $"--data-dir={one.DirectoryPath}-alone", "--log-level=error"],
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
+            [.. ports, $"--data-dir={one.DataDirectory}-alone", "--log-level=error"],
             null,
             Token
         );

@@ -1,10 +1,10 @@
-using LocalCluster;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 
 namespace Store.Server.Tests;
 
 /// <summary>Tests behaviors that etcd's own end-to-end tests check.</summary>
+[Tier2]
 public sealed class EtcdBehaviorTests
 {
     [Fact]
@@ -39,6 +39,9 @@ public sealed class EtcdBehaviorTests
         cluster[0].Start("--peer-cert-allowed-cn=another");
         cluster[1].Start();
         const string Expected = "remote error: tls: bad certificate";
-        await UntilAsync(() => cluster[1].Log().Contains(Expected, StringComparison.Ordinal), Expected);
+        await Wait.UntilAsync(
+            () => cluster[1].Log().Contains(Expected, StringComparison.Ordinal),
+            description: Expected
+        );
     }
 }

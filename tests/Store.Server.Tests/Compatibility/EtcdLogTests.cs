@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed partial class EtcdLogTests
 {
     /// <summary>
@@ -46,7 +46,8 @@ public sealed partial class EtcdLogTests
     /// Verifies that the lists of etcd's log messages are complete. The lists were generated from the output of this
     /// test.
     /// </summary>
-    [Fact(Explicit = true)]
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task The_lists_contain_every_message_that_etcd_logs_in_the_same_scenario()
     {
         await using var cluster = await MaintenanceScenario.RunAsync(Product.Etcd, Token);
@@ -74,16 +75,20 @@ public sealed partial class EtcdLogTests
     [Fact]
     public async Task The_startup_log_reports_the_main_settings_and_a_misspelled_environment_variable()
     {
-        await using var store = await StoreUnderTest.StartAsync(("ETCD_INITAL_CLUSTER", "a"), Token, "--max-txn-ops=7");
+        await using var store = await MemberProcess.StartSingleWithAsync(
+            [("ETCD_INITAL_CLUSTER", "a")],
+            "--max-txn-ops=7"
+        );
         var start = store
-            .Output.Split('\n')
+            .Log()
+            .Split('\n')
             .Single(line => line.Contains("starting an etcd server", StringComparison.Ordinal));
         Assert.Contains("\"max-txn-ops\":7", start, StringComparison.Ordinal);
         Assert.Contains("\"heartbeat-interval\":\"100ms\"", start, StringComparison.Ordinal);
-        Assert.Contains($"\"listen-client-urls\":[\"{store.Url}\"]", start, StringComparison.Ordinal);
+        Assert.Contains($"\"listen-client-urls\":[\"{store.ClientUrl}\"]", start, StringComparison.Ordinal);
         Assert.Contains(
             "\"msg\":\"unrecognized environment variable\",\"environment-variable\":\"ETCD_INITAL_CLUSTER\"",
-            store.Output,
+            store.Log(),
             StringComparison.Ordinal
         );
     }

@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed partial class EtcdMetricTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -18,15 +18,12 @@ public sealed partial class EtcdMetricTests
         using var http = new HttpClient();
         // Peer round-trip times are measured every second, and the cluster version is set only after all members have
         // published their versions.
-        var text = "";
-        while (
-            !text.Contains("etcd_network_peer_round_trip_time_seconds_count{", StringComparison.Ordinal)
-            || !text.Contains("etcd_cluster_version{", StringComparison.Ordinal)
-        )
-        {
-            await Task.Delay(100, Token);
-            text = await http.GetStringAsync(leader.ClientUrl + "/metrics", Token);
-        }
+        var text = await Wait.ForAsync(
+            () => http.GetStringAsync(leader.ClientUrl + "/metrics", Token),
+            scraped =>
+                scraped.Contains("etcd_network_peer_round_trip_time_seconds_count{", StringComparison.Ordinal)
+                && scraped.Contains("etcd_cluster_version{", StringComparison.Ordinal)
+        );
 
         var types = TypeLine()
             .Matches(text)
@@ -54,8 +51,8 @@ public sealed partial class EtcdMetricTests
     [Fact]
     public async Task Series_have_the_same_labels_as_in_etcd_and_error_counters_start_at_zero()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         for (var i = 0; i < 2; i++)
             await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("a") }, cancellationToken: Token);
@@ -63,7 +60,7 @@ public sealed partial class EtcdMetricTests
             await new Cluster.ClusterClient(channel).MemberPromoteAsync(new() { ID = 1 }, cancellationToken: Token)
         );
         using var http = new HttpClient();
-        var lines = (await http.GetStringAsync(store.Url + "/metrics", Token)).Split('\n');
+        var lines = (await http.GetStringAsync(store.ClientUrl + "/metrics", Token)).Split('\n');
         Assert.Contains("etcd_mvcc_put_total 2", lines);
         Assert.Contains("etcd_debugging_mvcc_range_total 0", lines);
         Assert.Contains("etcd_server_learner_promote_failures{Reason=\"etcdserver: member not found\"} 1", lines);
@@ -88,8 +85,8 @@ public sealed partial class EtcdMetricTests
     [Fact]
     public async Task The_series_of_a_disarmed_alarm_remains_with_the_value_zero_as_in_etcd()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
         using var http = new HttpClient();
         async Task<string[]> SeriesAsync(AlarmRequest.Types.AlarmAction action)
         {
@@ -102,7 +99,7 @@ public sealed partial class EtcdMetricTests
                 },
                 cancellationToken: Token
             );
-            var lines = (await http.GetStringAsync(store.Url + "/metrics", Token)).Split('\n');
+            var lines = (await http.GetStringAsync(store.ClientUrl + "/metrics", Token)).Split('\n');
             return [.. lines.Where(line => line.StartsWith("etcd_debugging_server_alarms", StringComparison.Ordinal))];
         }
 
@@ -115,8 +112,8 @@ public sealed partial class EtcdMetricTests
     [Fact]
     public async Task Both_database_sizes_shrink_after_deletion_compaction_and_defragmentation()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
         var random = new Random(1);
         var value = new byte[1 << 20];
@@ -156,12 +153,11 @@ public sealed partial class EtcdMetricTests
         using var http = new HttpClient();
         foreach (var member in cluster.Members)
         {
-            string[] lines = [];
-            for (var i = 0; i < 300 && !lines.Contains("etcd_debugging_lease_revoked_total 1"); i++)
-            {
-                await Task.Delay(100, Token);
-                lines = (await http.GetStringAsync(member.ClientUrl + "/metrics", Token)).Split('\n');
-            }
+            var lines = await Wait.ForAsync(
+                async () => (await http.GetStringAsync(member.ClientUrl + "/metrics", Token)).Split('\n'),
+                scraped => scraped.Contains("etcd_debugging_lease_revoked_total 1"),
+                TimeSpan.FromSeconds(30)
+            );
             Assert.Contains("etcd_debugging_lease_revoked_total 1", lines);
             Assert.Contains("etcd_debugging_lease_granted_total 1", lines);
             Assert.Contains("etcd_debugging_lease_ttl_total_count 1", lines);
@@ -172,13 +168,13 @@ public sealed partial class EtcdMetricTests
     [Fact]
     public async Task Client_traffic_metrics_include_streaming_calls()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
         using var http = new HttpClient();
         async Task<long> BytesAsync(string direction)
         {
             var name = $"etcd_network_client_grpc_{direction}_bytes_total ";
-            var lines = (await http.GetStringAsync(store.Url + "/metrics", Token)).Split('\n');
+            var lines = (await http.GetStringAsync(store.ClientUrl + "/metrics", Token)).Split('\n');
             return long.Parse(lines.Single(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..]);
         }
 

@@ -1,5 +1,3 @@
-using LocalCluster;
-
 namespace Store.Server.Tests;
 
 /// <summary>
@@ -9,7 +7,7 @@ namespace Store.Server.Tests;
 static class EtcdNames
 {
     public static IEnumerable<(string Name, string Reason)> Read(string file) =>
-        File.ReadLines(Path.Combine(Binaries.RepositoryRoot, "tests", "Store.Server.Tests", "Compatibility", file))
+        File.ReadLines(Path.Combine(Repository.Root, "tests", "Store.Server.Tests", "Compatibility", file))
             .Where(line => line.Length > 0 && line[0] != '#')
             .Select(line => line.Split('\t') is [var name, var reason] ? (name, reason) : (line, ""));
 }

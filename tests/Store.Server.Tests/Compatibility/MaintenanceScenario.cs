@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 
@@ -124,8 +123,7 @@ static class MaintenanceScenario
         while (!last.Log().Contains("serving /health false; no leader", StringComparison.Ordinal))
             await http.GetAsync(last.ClientUrl + "/health", cancellationToken);
         await http.GetAsync(last.ClientUrl + "/readyz", cancellationToken);
-        while (!last.Log().Contains("prober detected unhealthy status", StringComparison.Ordinal))
-            await Task.Delay(100, cancellationToken);
+        await last.WaitForLogAsync("prober detected unhealthy status");
         await last.StopAsync();
     }
 }

@@ -11,6 +11,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the diagnostics that a running member provides.</summary>
+[Tier2]
 public sealed class DebugTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -18,17 +19,16 @@ public sealed class DebugTests
     [Fact]
     public async Task A_slow_request_is_logged_with_its_key_sizes_and_steps()
     {
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             "--warning-unary-request-duration=1ns",
             "--warning-apply-duration=1ns"
         );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         var key = ByteString.CopyFromUtf8("/config/a");
         await kv.PutAsync(new() { Key = key, Value = ByteString.CopyFromUtf8("secret") }, cancellationToken: Token);
         await kv.RangeAsync(new() { Key = key }, cancellationToken: Token);
-        Assert.Equal(0, await store.StopAsync(Token));
+        Assert.Equal(0, await store.StopAsync());
 
         var put = Line("request stats", "KV/Put");
         Assert.Equal("key:\"/config/a\"", put.GetProperty("request content").GetString());
@@ -41,12 +41,13 @@ public sealed class DebugTests
             [RequestSteps.WaitingForLeader, RequestSteps.Reading, RequestSteps.Sending],
             Steps(Line("request stats", "KV/Range"))
         );
-        Assert.Contains("\"prefix\":\"read-only range \"", store.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", store.Output, StringComparison.Ordinal);
+        Assert.Contains("\"prefix\":\"read-only range \"", store.Log(), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", store.Log(), StringComparison.Ordinal);
 
         JsonElement Line(string message, string method) =>
             store
-                .Output.Split('\n')
+                .Log()
+                .Split('\n')
                 .Where(line =>
                     line.Contains(message, StringComparison.Ordinal) && line.Contains(method, StringComparison.Ordinal)
                 )
@@ -65,8 +66,8 @@ public sealed class DebugTests
     [Fact]
     public async Task The_debug_command_shows_in_flight_requests_threads_and_variables()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         // The first client holds the lock, and the second one waits for it.
         var locks = new Protocol.V3lockpb.Lock.LockClient(channel);
         var lease = await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 60 }, cancellationToken: Token);
@@ -88,8 +89,8 @@ public sealed class DebugTests
     [Fact]
     public async Task The_debug_command_reports_that_no_member_is_running()
     {
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             ["debug", "requests", "--data-dir=/nowhere"],
             null,
             Token
@@ -105,13 +106,10 @@ public sealed class DebugTests
         using var http = new HttpClient();
         foreach (var isOn in new[] { false, true })
         {
-            await using var store = await StoreUnderTest.StartAsync(
-                Token,
-                $"--enable-pprof={(isOn ? "true" : "false")}"
-            );
+            await using var store = await MemberProcess.StartSingleAsync($"--enable-pprof={(isOn ? "true" : "false")}");
             foreach (var path in pages.Append("/debug/vars"))
             {
-                using var response = await http.GetAsync(store.Url + path, Token);
+                using var response = await http.GetAsync(store.ClientUrl + path, Token);
                 var isServed = response.StatusCode == HttpStatusCode.OK;
                 Assert.Equal((path, isOn, isOn || path == "/debug/vars"), (path, isOn, isServed));
             }
@@ -125,7 +123,7 @@ public sealed class DebugTests
     [Fact]
     public async Task Plain_HTTP_responses_have_a_Content_Length_header()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         foreach (var path in "/health /livez /readyz?verbose /version /metrics /debug/vars /nothing".Split(' '))
         {
             using var client = new TcpClient();
@@ -149,18 +147,18 @@ public sealed class DebugTests
         var path = Path.Combine(Path.GetTempPath(), $"notify-{Guid.NewGuid():N}");
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         manager.Bind(new UnixDomainSocketEndPoint(path));
-        await using var store = await StoreUnderTest.StartAsync(("NOTIFY_SOCKET", path), Token);
+        await using var store = await MemberProcess.StartSingleWithAsync([("NOTIFY_SOCKET", path)]);
         var buffer = new byte[100];
         var length = await manager.ReceiveAsync(buffer, Token);
         Assert.Equal("READY=1", Encoding.ASCII.GetString(buffer, 0, length));
         File.Delete(path);
     }
 
-    static async Task<string> DebugAsync(StoreUnderTest store, params string[] arguments)
+    static async Task<string> DebugAsync(MemberProcess store, params string[] arguments)
     {
-        var (code, output, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            ["debug", .. arguments, $"--data-dir={store.DirectoryPath}"],
+        var (code, output, error) = await Commands.RunAsync(
+            Binaries.Store,
+            ["debug", .. arguments, $"--data-dir={store.DataDirectory}"],
             null,
             Token
         );

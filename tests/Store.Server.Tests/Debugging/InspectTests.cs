@@ -6,6 +6,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests <c>store inspect</c>, which helps to diagnose a member that does not start.</summary>
+[Tier2]
 public sealed class InspectTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -13,8 +14,8 @@ public sealed class InspectTests
     [Fact]
     public async Task Inspect_reports_on_a_running_or_stopped_member_without_modifying_its_directory()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("/\e[2J/trap") }, cancellationToken: Token);
         for (var i = 0; i < 3; i++)
@@ -27,14 +28,14 @@ public sealed class InspectTests
                 cancellationToken: Token
             );
 
-        var whileRunning = await InspectAsync(store.DirectoryPath);
+        var whileRunning = await InspectAsync(store.DataDirectory);
         Assert.Contains("A member is running", whileRunning, StringComparison.Ordinal);
         Assert.Contains("put \"/registry/pods/p2\" (6 bytes)", whileRunning, StringComparison.Ordinal);
         Assert.Contains("another process", whileRunning, StringComparison.Ordinal);
 
-        Assert.Equal(0, await store.StopAsync(Token));
-        var before = Contents(store.DirectoryPath);
-        var afterStop = await InspectAsync(store.DirectoryPath);
+        Assert.Equal(0, await store.StopAsync());
+        var before = Contents(store.DataDirectory);
+        var afterStop = await InspectAsync(store.DataDirectory);
         Assert.Matches(@"IDENTITY   member [0-9a-f]+ of cluster [0-9a-f]+\n", afterStop);
         Assert.Contains("revision 5, never compacted", afterStop, StringComparison.Ordinal);
         Assert.Matches(@" 3  /registry/pods/\n", afterStop);
@@ -43,25 +44,25 @@ public sealed class InspectTests
         Assert.DoesNotContain("secret", afterStop, StringComparison.Ordinal);
         // A terminal would interpret the escape sequence in the key.
         Assert.DoesNotContain('\e', whileRunning + afterStop);
-        Assert.Equal(before, Contents(store.DirectoryPath));
+        Assert.Equal(before, Contents(store.DataDirectory));
     }
 
     [Fact]
     public async Task A_corrupt_WAL_is_reported_as_the_reason_why_the_member_would_not_start()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        Assert.Equal(0, await store.StopAsync(Token));
-        var segment = Directory.GetFiles(Path.Combine(store.DirectoryPath, "member", "wal"), "*.wal").Order().First();
+        await using var store = await MemberProcess.StartSingleAsync();
+        Assert.Equal(0, await store.StopAsync());
+        var segment = Directory.GetFiles(Path.Combine(store.DataDirectory, "member", "wal"), "*.wal").Order().First();
         await using (var file = File.OpenWrite(segment))
             file.Write("damage"u8);
-        var report = await InspectAsync(store.DirectoryPath);
+        var report = await InspectAsync(store.DataDirectory);
         Assert.Contains("START      The member would refuse to start: " + segment, report, StringComparison.Ordinal);
         Assert.Contains("LOG        corrupt: " + segment, report, StringComparison.Ordinal);
         Assert.Matches(@"DISK       [\d,]+ of [\d,]+ bytes free", report);
 
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            ["--name=one", $"--data-dir={store.DirectoryPath}", "--log-level=error"],
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
+            ["--name=one", $"--data-dir={store.DataDirectory}", "--log-level=error"],
             null,
             Token
         );
@@ -69,8 +70,8 @@ public sealed class InspectTests
         // The member's error message contains the cause followed by advice, so compare only the cause.
         Assert.Contains(error["store: ".Length..].Split(';')[0], report, StringComparison.Ordinal);
 
-        await File.WriteAllTextAsync(Path.Combine(store.DirectoryPath, "member", "state", "current"), "damage", Token);
-        Assert.Contains("STATE      corrupt: ", await InspectAsync(store.DirectoryPath), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(store.DataDirectory, "member", "state", "current"), "damage", Token);
+        Assert.Contains("STATE      corrupt: ", await InspectAsync(store.DataDirectory), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -83,8 +84,8 @@ public sealed class InspectTests
 
     static async Task<string> InspectAsync(string directory)
     {
-        var (code, output, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, output, error) = await Commands.RunAsync(
+            Binaries.Store,
             ["inspect", $"--data-dir={directory}"],
             null,
             Token

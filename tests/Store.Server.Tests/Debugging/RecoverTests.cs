@@ -3,6 +3,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests how <c>store recover</c> handles data directories that cannot be recovered.</summary>
+[Tier2]
 public sealed class RecoverTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("store-recover-").FullName;
@@ -26,19 +27,19 @@ public sealed class RecoverTests : IDisposable
     [Fact]
     public async Task The_directory_of_a_running_sole_or_corrupt_member_is_left_unchanged()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        await AssertRejectedAsync("member is running", $"--data-dir={store.DirectoryPath}");
-        Assert.Equal(0, await store.StopAsync(Token));
+        await using var store = await MemberProcess.StartSingleAsync();
+        await AssertRejectedAsync("member is running", $"--data-dir={store.DataDirectory}");
+        Assert.Equal(0, await store.StopAsync());
 
-        var (code, output, _) = await RunAsync($"--data-dir={store.DirectoryPath}");
+        var (code, output, _) = await RunAsync($"--data-dir={store.DataDirectory}");
         Assert.Equal(0, code);
         Assert.Contains("already the only member", output, StringComparison.Ordinal);
         Assert.Contains("No changes", output, StringComparison.Ordinal);
 
-        var segment = Directory.GetFiles(Path.Combine(store.DirectoryPath, "member", "wal"), "*.wal").Order().First();
+        var segment = Directory.GetFiles(Path.Combine(store.DataDirectory, "member", "wal"), "*.wal").Order().First();
         await using (var file = File.OpenWrite(segment))
             file.Write("damage"u8);
-        await AssertRejectedAsync($"{segment}: offset 0", $"--data-dir={store.DirectoryPath}", "--yes");
+        await AssertRejectedAsync($"{segment}: offset 0", $"--data-dir={store.DataDirectory}", "--yes");
     }
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
@@ -52,5 +53,5 @@ public sealed class RecoverTests : IDisposable
     }
 
     static Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments) =>
-        StoreUnderTest.RunAsync(StoreUnderTest.Executable, ["recover", .. arguments], null, Token);
+        Commands.RunAsync(Binaries.Store, ["recover", .. arguments], null, Token);
 }

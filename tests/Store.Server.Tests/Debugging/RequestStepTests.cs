@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
 using Google.Protobuf;
-using LocalCluster;
 using Microsoft.Extensions.Time.Testing;
 using Store.Api.Kv;
 using Store.Node.Clocks;
@@ -283,7 +282,7 @@ public sealed class RequestStepTests
     [Fact]
     public void Every_step_is_documented_in_the_troubleshooting_guide()
     {
-        var page = File.ReadAllText(Path.Combine(Binaries.RepositoryRoot, "store/docs/troubleshooting.md"));
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "store/docs/troubleshooting.md"));
         var steps = typeof(RequestSteps).GetFields().Select(field => (string)field.GetRawConstantValue()!).ToList();
         Assert.NotEmpty(steps);
         Assert.All(steps, step => Assert.Contains($"\n| {step} |", page, StringComparison.Ordinal));

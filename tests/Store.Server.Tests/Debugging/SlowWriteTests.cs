@@ -4,7 +4,6 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.SlowLog;
 using Store.Telemetry.Logging;
@@ -15,6 +14,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Slows down puts for a known reason and verifies that the member's diagnostics identify that reason.
 /// </summary>
+[Tier2]
 public sealed class SlowWriteTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -22,16 +22,16 @@ public sealed class SlowWriteTests
     [Fact]
     public async Task A_client_that_sends_slowly_is_identified_as_the_cause()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--warning-unary-request-duration=1ms");
+        await using var store = await MemberProcess.StartSingleAsync("--warning-unary-request-duration=1ms");
         var rest = new TaskCompletionSource();
-        var sending = PutSlowlyAsync(store.Url, rest.Task);
+        var sending = PutSlowlyAsync(store.ClientUrl, rest.Task);
         var requests = "";
         while (!requests.Contains(RequestSteps.Receiving, StringComparison.Ordinal))
-            requests = await RequestsAsync(store.DirectoryPath);
+            requests = await RequestsAsync(store.DataDirectory);
         rest.SetResult();
         Assert.Equal(HttpStatusCode.OK, await sending);
-        Assert.Equal(0, await store.StopAsync(Token));
-        Assert.Equal(RequestSteps.Receiving, Steps(store.Output).MaxBy(step => step.Duration).Name);
+        Assert.Equal(0, await store.StopAsync());
+        Assert.Equal(RequestSteps.Receiving, Steps(store.Log()).MaxBy(step => step.Duration).Name);
     }
 
     /// <summary>
@@ -135,8 +135,7 @@ public sealed class SlowWriteTests
 
         async Task WaitForLogLinesAsync(string message, int times)
         {
-            while (CountLogLines(message) < times)
-                await Task.Delay(20, Token);
+            await Wait.UntilAsync(() => CountLogLines(message) >= times);
         }
     }
 
@@ -147,8 +146,8 @@ public sealed class SlowWriteTests
         cluster[0].Pause();
         foreach (var command in new[] { "requests", "threads" })
         {
-            var (code, _, error) = await StoreUnderTest.RunAsync(
-                StoreUnderTest.Executable,
+            var (code, _, error) = await Commands.RunAsync(
+                Binaries.Store,
                 ["debug", command, "--data-dir=" + cluster[0].DataDirectory],
                 null,
                 Token
@@ -160,12 +159,7 @@ public sealed class SlowWriteTests
 
     static async Task<string> RequestsAsync(string dataDirectory) =>
         (
-            await StoreUnderTest.RunAsync(
-                StoreUnderTest.Executable,
-                ["debug", "requests", "--data-dir=" + dataDirectory],
-                null,
-                Token
-            )
+            await Commands.RunAsync(Binaries.Store, ["debug", "requests", "--data-dir=" + dataDirectory], null, Token)
         ).Output;
 
     /// <summary>Returns the steps of the last put that was logged as slow.</summary>

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Config;
 using Store.Discovery;
 using Store.Node.Bootstrap;
@@ -14,6 +13,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests how the members of a new cluster discover each other.</summary>
+[Tier2]
 public class DiscoveryTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -21,8 +21,8 @@ public class DiscoveryTests
     [Fact]
     public async Task Members_with_a_discovery_token_bootstrap_a_cluster_of_exactly_the_registered_size()
     {
-        await using var registry = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(registry.Url);
+        await using var registry = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(registry.ClientUrl);
         await new KV.KVClient(channel).PutAsync(
             new()
             {
@@ -31,29 +31,29 @@ public class DiscoveryTests
             },
             cancellationToken: Token
         );
-        string[] flags = [$"--discovery-endpoints={registry.Url}", "--discovery-token=t1"];
+        string[] flags = [$"--discovery-endpoints={registry.ClientUrl}", "--discovery-token=t1"];
 
         // Docker sets the http_proxy variable in the same way. The proxy is unreachable, so the test fails if discovery
         // requests are sent through it.
         var starting = new[] { "a", "b" }
             .Select(name =>
-                StoreUnderTest.StartAsync(("http_proxy", "http://127.0.0.1:1"), Token, [$"--name={name}", .. flags])
+                MemberProcess.StartSingleWithAsync([("http_proxy", "http://127.0.0.1:1")], [$"--name={name}", .. flags])
             )
             .ToArray();
         await using var a = await starting[0];
         await using var b = await starting[1];
-        using var members = GrpcChannel.ForAddress(a.Url);
+        using var members = GrpcChannel.ForAddress(a.ClientUrl);
         var list = await new Cluster.ClusterClient(members).MemberListAsync(
             new() { Linearizable = true },
             cancellationToken: Token
         );
         Assert.Equal(["a", "b"], list.Members.Select(member => member.Name).Order(StringComparer.Ordinal));
 
-        var late = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var late = await Commands.RunAsync(
+            Binaries.Store,
             [
                 "--name=c",
-                $"--data-dir={a.DirectoryPath}-late",
+                $"--data-dir={a.DataDirectory}-late",
                 "--log-level=error",
                 $"--listen-client-urls=http://127.0.0.1:{Ports.Allocate()}",
                 "--advertise-client-urls=http://127.0.0.1:1",
@@ -67,7 +67,7 @@ public class DiscoveryTests
             "^store: discovery: cluster is full: 2 members .*token t1.*--initial-cluster-state=existing",
             Assert.Single(late.Error.TrimEnd().Split('\n'))
         );
-        Directory.Delete($"{a.DirectoryPath}-late", recursive: true);
+        Directory.Delete($"{a.DataDirectory}-late", recursive: true);
     }
 
     [Fact]
@@ -78,10 +78,11 @@ public class DiscoveryTests
         foreach (var name in new[] { "server", "member" })
             files.Write(name, ca.Sign(name));
         files.Write("ca.crt", ca.Pem);
-        await using var registry = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]]
-        );
+        await using var registry = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+        ]);
         var tls = new DiscoveryTlsOptions(
             files["member.crt"],
             files["member.key"],
@@ -89,8 +90,8 @@ public class DiscoveryTests
             InsecureSkipVerify: false
         );
         using var channel = GrpcChannel.ForAddress(
-            registry.Url,
-            new() { HttpHandler = tls.CreateHandler(new(registry.Url)), DisposeHttpClient = true }
+            registry.ClientUrl,
+            new() { HttpHandler = tls.CreateHandler(new(registry.ClientUrl)), DisposeHttpClient = true }
         );
         var kv = new KV.KVClient(channel);
         await kv.PutAsync(
@@ -103,8 +104,7 @@ public class DiscoveryTests
         );
 
         // The endpoint has no scheme, so the presence of certificates selects TLS.
-        await using var found = await StoreUnderTest.StartAsync(
-            Token,
+        await using var found = await MemberProcess.StartSingleAsync(
             $"--discovery-endpoints=127.0.0.1:{registry.ClientPort}",
             "--discovery-token=t3",
             $"--discovery-cert={tls.CertFile}",
@@ -127,8 +127,8 @@ public class DiscoveryTests
 
         async Task<string> HealthAsync(DiscoveryTlsOptions options)
         {
-            using var http = new HttpClient(options.CreateHandler(new(registry.Url)));
-            return await http.GetStringAsync(registry.Url + "/health", Token);
+            using var http = new HttpClient(options.CreateHandler(new(registry.ClientUrl)));
+            return await http.GetStringAsync(registry.ClientUrl + "/health", Token);
         }
 
         Assert.Contains("true", await HealthAsync(tls), StringComparison.Ordinal);
@@ -143,7 +143,7 @@ public class DiscoveryTests
             "--discovery-cacert /nowhere: no such file",
             Assert
                 .Throws<ConfigurationException>(() =>
-                    (tls with { CAFile = "/nowhere" }).CreateHandler(new(registry.Url))
+                    (tls with { CAFile = "/nowhere" }).CreateHandler(new(registry.ClientUrl))
                 )
                 .Message
         );
@@ -152,8 +152,8 @@ public class DiscoveryTests
     [Fact]
     public async Task An_unregistered_discovery_token_produces_a_single_line_error()
     {
-        await using var registry = await StoreUnderTest.StartAsync(Token);
-        var (code, error) = await FailAsync($"--discovery-endpoints={registry.Url}", "--discovery-token=t2");
+        await using var registry = await MemberProcess.StartSingleAsync();
+        var (code, error) = await FailAsync($"--discovery-endpoints={registry.ClientUrl}", "--discovery-token=t2");
         Assert.Equal(1, code);
         Assert.Matches(
             "^store: discovery: size key not found.*/_etcd/registry/t2/_config/size",
@@ -278,8 +278,8 @@ public class DiscoveryTests
     static async Task<(int Code, string Error)> FailAsync(params string[] flags)
     {
         var directory = Directory.CreateTempSubdirectory("store-discovery-").FullName;
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             [
                 $"--data-dir={directory}",
                 "--log-level=error",

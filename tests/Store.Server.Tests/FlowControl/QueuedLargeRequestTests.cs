@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -10,6 +9,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Verifies that a client keeps its connection while the member makes its large requests wait.</summary>
+[Tier2]
 public sealed class QueuedLargeRequestTests
 {
     const int Window = GrpcFrame.SmallMessageBytes;
@@ -47,28 +47,31 @@ public sealed class QueuedLargeRequestTests
         params string[] flags
     )
     {
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [$"--memory-budget={budget}", "--max-read-response-bytes=1048576", "--client-io-timeout=10m", .. flags]
-        );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync([
+            $"--memory-budget={budget}",
+            "--max-read-response-bytes=1048576",
+            "--client-io-timeout=10m",
+            .. flags,
+        ]);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var blocker = await StartUnfinishedRequestAsync(store);
         var kv = new KV.KVClient(channel);
         var value = ByteString.CopyFrom(new byte[valueBytes]);
         var puts = Enumerable.Range(0, count).Select(key => TryPutAsync(kv, key, value)).ToList();
-        while (await QueuedAsync(store) + puts.Count(put => put.IsCompleted) < count)
-            await Task.Delay(50, Token);
+        await Wait.UntilAsync(async () =>
+            await store.MetricAsync("storecluster_requests_queued_total") + puts.Count(put => put.IsCompleted) >= count
+        );
         blocker.Dispose();
         return [.. (await Task.WhenAll(puts)).OfType<string>()];
     }
 
     /// <summary>Starts a put of 1 MiB and sends only a part of it, until the returned client is disposed.</summary>
-    static async Task<HttpClient> StartUnfinishedRequestAsync(StoreUnderTest store)
+    static async Task<HttpClient> StartUnfinishedRequestAsync(MemberProcess store)
     {
         var http = TlsClientTests.Http(null);
         // Flow control lets the client send this much only after the member has reserved memory for it.
         var content = new NoisyClientTests.UnfinishedMessage([0, 0, 0x10, 0, 0, .. new byte[4 * Window]]);
-        _ = http.PostAsync(store.Url + "/etcdserverpb.KV/Put", content, Token);
+        _ = http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Put", content, Token);
         await content.Started;
         return http;
     }
@@ -87,14 +90,5 @@ public sealed class QueuedLargeRequestTests
         {
             return exception.Status.Detail;
         }
-    }
-
-    static async Task<int> QueuedAsync(StoreUnderTest store)
-    {
-        const string Prefix = "storecluster_requests_queued_total ";
-        using var http = new HttpClient();
-        var lines = (await http.GetStringAsync(store.Url + "/metrics", Token)).Split('\n');
-        var sample = lines.Single(line => line.StartsWith(Prefix, StringComparison.Ordinal));
-        return int.Parse(sample[Prefix.Length..], CultureInfo.InvariantCulture);
     }
 }

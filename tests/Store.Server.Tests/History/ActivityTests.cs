@@ -1,5 +1,4 @@
 using Grpc.Core;
-using LocalCluster;
 using Store.History.Service;
 using Store.Protocol.History;
 using Xunit;
@@ -10,6 +9,7 @@ using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the timeline, the groups of changes and the usage that the console shows.</summary>
+[Tier2]
 public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleMember>
 {
     static readonly string ConfigMap = Json("v1", "ConfigMap"),

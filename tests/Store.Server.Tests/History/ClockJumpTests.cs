@@ -7,6 +7,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests a real member whose wall clock is changed with libfaketime while it runs.</summary>
+[Tier2]
 public sealed class ClockJumpTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -18,7 +19,7 @@ public sealed class ClockJumpTests
             .GetDirectories("/usr/lib", "*-linux-gnu")
             .Select(directory => Path.Combine(directory, "faketime/libfaketimeMT.so.1"))
             .FirstOrDefault(File.Exists);
-        Assert.SkipWhen(library is null, "faketime is not installed");
+        Assert.True(library is not null, "faketime was not found. `make test-prerequisites` installs it.");
         var offset = Path.GetTempFileName();
         void SetClock(string value)
         {
@@ -26,17 +27,14 @@ public sealed class ClockJumpTests
             File.Move(offset + ".new", offset, overwrite: true);
         }
         SetClock("+0");
-        await using var store = await StoreUnderTest.StartAsync(
-            [
-                ("LD_PRELOAD", library),
-                ("FAKETIME_TIMESTAMP_FILE", offset),
-                ("FAKETIME_CACHE_DURATION", "1"),
-                ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
-                ("FAKETIME_FORCE_MONOTONIC_FIX", "0"),
-            ],
-            Token
-        );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleWithAsync([
+            ("LD_PRELOAD", library),
+            ("FAKETIME_TIMESTAMP_FILE", offset),
+            ("FAKETIME_CACHE_DURATION", "1"),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+            ("FAKETIME_FORCE_MONOTONIC_FIX", "0"),
+        ]);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var (keys, history) = (new KV.KVClient(channel), new HistoryService.HistoryServiceClient(channel));
         async Task<long> NewestTimeAsync() =>
             (await history.BoundsAsync(new(), cancellationToken: Token)).Newest.TimeMs;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using LocalCluster;
 using Store.History.Connections;
 using Store.History.LocalConsole;
 using Xunit;
@@ -10,6 +9,7 @@ using static Store.Server.Tests.StoredObjects;
 namespace Store.Server.Tests;
 
 /// <summary>Tests <c>store console</c> on a member that identifies users by their client certificates.</summary>
+[Tier2]
 public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : IClassFixture<ConsoleCommandTests.Member>
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -146,13 +146,13 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
     {
         readonly TestCA ca = new("test-ca");
         readonly CertificateDirectory files = new();
-        StoreUnderTest store = null!;
+        MemberProcess store = null!;
 
         public DateTimeOffset Expiry { get; private set; }
 
         public string[] Flags(string user) =>
             [
-                $"--endpoints={store.Url}",
+                $"--endpoints={store.ClientUrl}",
                 $"--cacert={files["ca.crt"]}",
                 $"--cert={files[user + ".crt"]}",
                 $"--key={files[user + ".key"]}",
@@ -168,15 +168,12 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
             files.Write("root", root);
             files.Write("reader", reader);
             files.Write("ca.crt", ca.Pem);
-            store = await StoreUnderTest.StartAsync(
-                CancellationToken.None,
-                [
-                    .. files.Flags("server"),
-                    "--client-cert-auth",
-                    "--trusted-ca-file=" + files["ca.crt"],
-                    "--bcrypt-cost=4",
-                ]
-            );
+            store = await MemberProcess.StartSingleAsync([
+                .. files.Flags("server"),
+                "--client-cert-auth",
+                "--trusted-ca-file=" + files["ca.crt"],
+                "--bcrypt-cost=4",
+            ]);
             using var http = TlsClientTests.Http(root);
             (string Path, string Body)[] steps =
             [
@@ -191,7 +188,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
             foreach (var (path, body) in steps)
             {
                 using var content = new StringContent(body);
-                (await http.PostAsync($"{store.Url}/v3/auth/{path}", content)).EnsureSuccessStatusCode();
+                (await http.PostAsync($"{store.ClientUrl}/v3/auth/{path}", content)).EnsureSuccessStatusCode();
             }
         }
 

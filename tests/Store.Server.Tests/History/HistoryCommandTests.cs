@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
@@ -7,12 +6,13 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the history commands that a user runs after an accidental deletion, on a real member.</summary>
+[Tier2]
 public sealed partial class HistoryCommandTests : IAsyncLifetime
 {
     AuthEnabledStore store = null!;
 
     (string, string)[] Environment =>
-        [("ETCDCTL_ENDPOINTS", store.Process.Url), ("ETCDCTL_USER", "root:" + PasswordOf("root"))];
+        [("ETCDCTL_ENDPOINTS", store.Process.ClientUrl), ("ETCDCTL_USER", "root:" + PasswordOf("root"))];
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -335,7 +335,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     {
         await PutAsync("a/trap", "one\n\e[2Jtwo");
         Assert.Equal("one\n\e[2Jtwo\n", await RunAsync("show", "a/trap", "--at", "0s"));
-        var (_, output, _) = await StoreUnderTest.OnTerminalAsync("show a/trap --at 0s", "", Token, Environment);
+        var (_, output, _) = await Commands.OnTerminalAsync("show a/trap --at 0s", "", Token, Environment);
         Assert.Equal("one\r\n\\u001b[2Jtwo\r\n", output);
     }
 
@@ -343,7 +343,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [Fact]
     public async Task The_confirmation_prompt_writes_no_escape_codes_to_the_terminal()
     {
-        var (code, output, _) = await StoreUnderTest.OnTerminalAsync("revert 5", "y\n", Token, Environment);
+        var (code, output, _) = await Commands.OnTerminalAsync("revert 5", "y\n", Token, Environment);
         Assert.Contains("[y/N]", output, StringComparison.Ordinal);
         Assert.Contains("store revert 7", output, StringComparison.Ordinal);
         Assert.DoesNotContain('\e', output);
@@ -400,18 +400,18 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.EndsWith("--endpoints or ETCDCTL_ENDPOINTS", error.TrimEnd(), StringComparison.Ordinal);
         // The command uses the first endpoint that responds.
         Assert.NotEmpty(
-            await RunAsync("history", "a/", $"--endpoints=127.0.0.1:{Ports.Allocate()},{store.Process.Url}")
+            await RunAsync("history", "a/", $"--endpoints=127.0.0.1:{Ports.Allocate()},{store.Process.ClientUrl}")
         );
     }
 
     [Fact]
     public async Task The_error_identifies_a_wrong_URL_scheme()
     {
-        var secured = store.Process.Url.Replace("http://", "https://", StringComparison.Ordinal);
+        var secured = store.Process.ClientUrl.Replace("http://", "https://", StringComparison.Ordinal);
         var (_, _, error) = await RunProcessAsync("", ["history", "a", "--endpoints", secured]);
         Assert.Contains("http, not https", error, StringComparison.Ordinal);
-        await using var other = await StoreUnderTest.StartAsync(Token, "--auto-tls");
-        var plaintext = other.Url.Replace("https://", "http://", StringComparison.Ordinal);
+        await using var other = await MemberProcess.StartSingleAsync("--auto-tls");
+        var plaintext = other.ClientUrl.Replace("https://", "http://", StringComparison.Ordinal);
         (_, _, error) = await RunProcessAsync("", ["history", "a", "--endpoints", plaintext]);
         Assert.Contains("https, not http", error, StringComparison.Ordinal);
     }
@@ -433,7 +433,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     }
 
     Task<(int ExitCode, string Output, string Error)> RunProcessAsync(string input, string[] arguments) =>
-        StoreUnderTest.RunAsync(StoreUnderTest.Executable, arguments, input, Token, Environment);
+        Commands.RunAsync(Binaries.Store, arguments, input, Token, Environment);
 
     [GeneratedRegex(@"(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\dZ?")]
     private static partial Regex Time();

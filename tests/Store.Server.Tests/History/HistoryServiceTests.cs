@@ -11,6 +11,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the history service of a real member through gRPC and the JSON gateway.</summary>
+[Tier2]
 public sealed class HistoryServiceTests : IAsyncLifetime
 {
     AuthEnabledStore store = null!;
@@ -319,7 +320,10 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         using var http = new HttpClient();
         async Task<string[]> PostAsync(string method, string body)
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Process.Url}/v3/history/{method}");
+            using var request = new HttpRequestMessage(
+                HttpMethod.Post,
+                $"{store.Process.ClientUrl}/v3/history/{method}"
+            );
             request.Headers.TryAddWithoutValidation("authorization", store.Alice.Get("token")!.Value);
             request.Content = new StringContent(body, Encoding.UTF8, "application/json");
             using var response = await http.SendAsync(request, Token);

@@ -8,6 +8,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Verifies that Kubernetes objects, which the API server stores in a binary format, are presented as familiar YAML.
 /// </summary>
+[Tier2]
 public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
 {
     [Fact]

@@ -11,15 +11,15 @@ public abstract class KubernetesStoreTestBase : IAsyncLifetime
 {
     protected const string RegistryPrefix = "/registry/";
 
-    StoreUnderTest store = null!;
+    MemberProcess store = null!;
     protected Grpc.Net.Client.GrpcChannel Channel { get; private set; } = null!;
 
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        store = await StoreUnderTest.StartAsync(Token);
-        Channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        store = await MemberProcess.StartSingleAsync();
+        Channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
     }
 
     public ValueTask DisposeAsync()
@@ -54,9 +54,9 @@ public abstract class KubernetesStoreTestBase : IAsyncLifetime
 
     protected async Task<(int Code, string Output, string Error)> TryAsync(params string[] arguments)
     {
-        var (code, output, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            [.. arguments, "--endpoints=" + store.Url],
+        var (code, output, error) = await Commands.RunAsync(
+            Binaries.Store,
+            [.. arguments, "--endpoints=" + store.ClientUrl],
             "",
             Token
         );

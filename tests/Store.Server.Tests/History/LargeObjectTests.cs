@@ -7,6 +7,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests values that fit in a request but decode to a hundred times their size.</summary>
+[Tier2]
 public sealed class LargeObjectTests : KubernetesStoreTestBase
 {
     const string TooLarge = "too large to show as YAML";

@@ -14,6 +14,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Tests the decisions of a Kubernetes restore that need no API server. The JSON in these tests uses single quotes.
 /// </summary>
+[Tier2]
 public sealed class RestoredObjectTests
 {
     const string Bound =

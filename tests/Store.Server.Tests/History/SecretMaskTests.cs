@@ -1,7 +1,6 @@
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.History;
 using Xunit;
 using static Store.Server.Tests.StoredObjects;
@@ -9,6 +8,7 @@ using static Store.Server.Tests.StoredObjects;
 namespace Store.Server.Tests;
 
 /// <summary>Tests that the history service and the commands show Secret data only on request.</summary>
+[Tier2]
 public sealed class SecretMaskTests(ConsoleMember member) : IClassFixture<ConsoleMember>
 {
     const string Password = "hunter2-hunter2",

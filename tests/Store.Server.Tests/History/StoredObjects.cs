@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -22,12 +21,7 @@ public sealed class ConsoleMember : IAsyncLifetime
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
     public Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments) =>
-        StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            [.. arguments, .. Flags],
-            "",
-            TestContext.Current.CancellationToken
-        );
+        Commands.RunAsync(Binaries.Store, [.. arguments, .. Flags], "", TestContext.Current.CancellationToken);
 }
 
 /// <summary>Writes objects as an API server with JSON storage does.</summary>

@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
@@ -13,6 +12,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the history service for tenants that write the same keys on one member.</summary>
+[Tier2]
 public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClassFixture<TenantHistoryTests.Member>
 {
     static readonly ByteString All = ByteString.CopyFrom(0);

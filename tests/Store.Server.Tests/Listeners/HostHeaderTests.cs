@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
-using LocalCluster;
 using Store.Net.Http2;
 using Store.Net.Listeners;
 using Store.Tls;
@@ -12,6 +11,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>grpc-go ignores the :authority header, so etcd clients send arbitrary values in it.</summary>
+[Tier2]
 public sealed class HostHeaderTests
 {
     const string Endpoints = "127.0.0.1:2379,127.0.0.2:2379";
@@ -49,8 +49,7 @@ public sealed class HostHeaderTests
         var file = Path.Combine(Path.GetTempPath(), $"host-header-{Guid.NewGuid():N}");
         var port = Ports.Allocate();
         string[] flags = scheme == "https" ? ["--auto-tls"] : [];
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             scheme == "unix" ? [$"--listen-client-urls=unix://{file},http://127.0.0.1:{port}"] : flags
         );
         await using var connection = await ConnectAsync(scheme, store.ClientPort, file);
@@ -70,8 +69,8 @@ public sealed class HostHeaderTests
     public async Task A_gRPC_C_core_client_with_multiple_addresses_is_served()
     {
         const string Python = "/usr/bin/python3";
-        Assert.SkipUnless(Shell.Run(Python, "-c", "import grpc").ExitCode == 0, "requires python3-grpcio");
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        Prerequisite.RequireTier2("python3-grpcio");
+        await using var store = await MemberProcess.StartSingleAsync();
         var script = $"""
             import grpc
             channel = grpc.insecure_channel("ipv4:127.0.0.1:{store.ClientPort},127.0.0.2:{store.ClientPort}")

@@ -11,6 +11,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class OutputBatchingTests : IDisposable
 {
     /// <summary>Stands in for a socket that accepts nothing more until its last write has been read.</summary>
@@ -54,7 +55,7 @@ public sealed class OutputBatchingTests : IDisposable
         Assert.All(sends[..^1], send =>
             Assert.InRange(send.Length, CorkedWriter.MaxHeldBytes, 2 * CorkedWriter.MaxHeldBytes)
         );
-        await TlsClientTests.Until(() => pool.Rented == 0);
+        await Wait.UntilAsync(() => pool.Rented == 0);
     }
 
     [Fact]
@@ -81,7 +82,7 @@ public sealed class OutputBatchingTests : IDisposable
     [Fact]
     public async Task A_member_sends_a_large_response_in_full_TLS_records()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--auto-tls");
+        await using var store = await MemberProcess.StartSingleAsync("--auto-tls");
         using var received = new MemoryStream();
         var handler = new SocketsHttpHandler
         {
@@ -95,7 +96,7 @@ public sealed class OutputBatchingTests : IDisposable
             },
         };
         using var channel = GrpcChannel.ForAddress(
-            store.Url,
+            store.ClientUrl,
             new() { HttpHandler = handler, DisposeHttpClient = true }
         );
         var kv = new KV.KVClient(channel);

@@ -23,41 +23,40 @@ public sealed class ConnectionCloseLogTests
     [InlineData("", "no request")]
     public async Task A_closed_connection_is_logged_once_with_its_reason(string sent, string reason)
     {
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             "--grpc-keepalive-interval=1s",
             "--grpc-keepalive-timeout=1s"
         );
         await SendUntilClosedAsync(store, sent);
-        await TlsClientTests.Until(() => Reasons(store).Count > 0);
-        await store.StopAsync(Token);
+        await Wait.UntilAsync(() => Reasons(store).Count > 0);
+        await store.StopAsync();
         Assert.Contains(reason, Assert.Single(Reasons(store)), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_shutdown_is_logged_only_for_the_connections_that_their_clients_have_not_closed()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         await SendUntilClosedAsync(store, "GET /version HTTP/1.1\r\nHost: store\r\nConnection: close\r\n\r\n");
         using var open = TlsClientTests.Http(null);
-        await open.GetStringAsync(store.Url + "/version", Token);
-        await store.StopAsync(Token);
+        await open.GetStringAsync(store.ClientUrl + "/version", Token);
+        await store.StopAsync();
         Assert.Contains("shutting down", Assert.Single(Reasons(store)), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Log_messages_for_closed_connections_are_rate_limited()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         var start = Stopwatch.GetTimestamp();
         for (var n = 0; n < 4 * TokenBucket.LogBurst; n++)
             await SendUntilClosedAsync(store, MalformedHttp1);
-        await store.StopAsync(Token);
+        await store.StopAsync();
         var maxLines = TokenBucket.LogBurst + (int)Stopwatch.GetElapsedTime(start).TotalSeconds + 1;
         Assert.InRange(Reasons(store).Count, TokenBucket.LogBurst, maxLines);
     }
 
-    static async Task SendUntilClosedAsync(StoreUnderTest store, string text)
+    static async Task SendUntilClosedAsync(MemberProcess store, string text)
     {
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", store.ClientPort, Token);
@@ -72,10 +71,11 @@ public sealed class ConnectionCloseLogTests
         }
     }
 
-    static List<string> Reasons(StoreUnderTest store) =>
+    static List<string> Reasons(MemberProcess store) =>
         [
             .. store
-                .Output.Split('\n')
+                .Log()
+                .Split('\n')
                 .Where(line => line.Contains("/ConnectionClosed\"", StringComparison.Ordinal))
                 .Select(line => JsonElement.Parse(line).GetProperty("reason").GetString()!),
         ];

@@ -14,6 +14,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Verifies that untrusted clients cannot flood a member's log.</summary>
+[Tier2]
 public sealed class LogFloodingTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -35,7 +36,7 @@ public sealed class LogFloodingTests
     [Fact]
     public async Task Log_messages_for_incomplete_handshakes_are_rate_limited()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--auto-tls");
+        await using var store = await MemberProcess.StartSingleAsync("--auto-tls");
         for (var n = 0; n < TokenBucket.LogBurst + 300; n++)
         {
             using var client = new TcpClient();
@@ -47,12 +48,12 @@ public sealed class LogFloodingTests
                 continue;
         }
 
-        await TlsClientTests.Until(() => CountIncompleteHandshakes(store) >= TokenBucket.LogBurst);
+        await Wait.UntilAsync(() => CountIncompleteHandshakes(store) >= TokenBucket.LogBurst);
         // The rate limiter allows one additional line for each second that the test runs.
         Assert.InRange(CountIncompleteHandshakes(store), TokenBucket.LogBurst, TokenBucket.LogBurst + 200);
 
-        static int CountIncompleteHandshakes(StoreUnderTest store) =>
-            store.Output.Split('\n').Count(line => line.Contains("/HandshakeIncomplete\"", StringComparison.Ordinal));
+        static int CountIncompleteHandshakes(MemberProcess store) =>
+            store.Log().Split('\n').Count(line => line.Contains("/HandshakeIncomplete\"", StringComparison.Ordinal));
 
         static async Task<int> ReadAsync(NetworkStream stream)
         {
@@ -91,7 +92,7 @@ public sealed class LogFloodingTests
     [Fact]
     public async Task A_malformed_WebSocket_message_returns_an_error_and_is_not_logged()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var socket = new ClientWebSocket();
         await socket.ConnectAsync(new($"ws://127.0.0.1:{store.ClientPort}/v3/watch"), Token);
         var text = Encoding.UTF8.GetBytes($"\"{new string('é', 90)}\"");
@@ -99,15 +100,15 @@ public sealed class LogFloodingTests
         var buffer = new byte[1_000];
         await socket.ReceiveAsync(buffer, Token);
         Assert.InRange(Encoding.UTF8.GetByteCount(socket.CloseStatusDescription ?? ""), 122, 123);
-        Assert.Equal(0, await store.StopAsync(Token));
-        Assert.DoesNotContain("   at ", store.Output, StringComparison.Ordinal);
+        Assert.Equal(0, await store.StopAsync());
+        Assert.DoesNotContain("   at ", store.Log(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_malformed_stream_message_returns_an_error_and_is_not_logged()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         foreach (
             var path in (string[])
                 [
@@ -137,9 +138,9 @@ public sealed class LogFloodingTests
             );
         }
 
-        Assert.Equal(0, await store.StopAsync(Token));
-        Assert.DoesNotContain("   at ", store.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("Grpc.AspNetCore", store.Output, StringComparison.Ordinal);
+        Assert.Equal(0, await store.StopAsync());
+        Assert.DoesNotContain("   at ", store.Log(), StringComparison.Ordinal);
+        Assert.DoesNotContain("Grpc.AspNetCore", store.Log(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,10 +148,10 @@ public sealed class LogFloodingTests
     [InlineData("etcdserverpb.Lease/LeaseKeepAlive")]
     public async Task A_stream_frame_with_an_unknown_flag_returns_an_error_and_is_not_logged(string path)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var client = new HttpClient();
         var flagSeven = new ByteArrayContent([7, 0, 0, 0, 0]) { Headers = { ContentType = new("application/grpc") } };
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Url}/{path}")
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.ClientUrl}/{path}")
         {
             Version = new(2, 0),
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
@@ -162,6 +163,6 @@ public sealed class LogFloodingTests
             .TrailingHeaders.Concat(response.Headers)
             .ToDictionary(header => header.Key, header => string.Join(',', header.Value), StringComparer.Ordinal);
         Assert.Equal("13", headers["grpc-status"]);
-        Assert.DoesNotContain("failed unexpectedly", store.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("failed unexpectedly", store.Log(), StringComparison.Ordinal);
     }
 }

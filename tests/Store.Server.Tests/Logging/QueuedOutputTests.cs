@@ -21,9 +21,9 @@ public sealed class QueuedOutputTests
         Assert.Equal(3, dropped.Value);
 
         output.Released.SetResult();
-        await NodeCluster.UntilAsync(
+        await Wait.UntilAsync(
             () => output.Text == "first\nline\nline\ndropped 3\n",
-            "the dropped lines are reported"
+            description: "the dropped lines are reported"
         );
     }
 

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class MemoryAfterBurstTests
 {
     const long MiB = 1 << 20;
@@ -15,8 +16,8 @@ public sealed class MemoryAfterBurstTests
     [Fact]
     public async Task A_member_with_light_traffic_returns_the_memory_of_a_burst_and_keeps_its_history()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--snapshot-catchup-entries=10");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--snapshot-catchup-entries=10");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
         var (key, value) = (ByteString.CopyFromUtf8("key"), ByteString.CopyFrom(new byte[32 << 10]));
         var first = await kv.PutAsync(new() { Key = key, Value = value }, cancellationToken: Token);
@@ -36,7 +37,7 @@ public sealed class MemoryAfterBurstTests
         Assert.Equal(value, Assert.Single(old.Kvs).Value);
     }
 
-    static long AnonymousBytes(StoreUnderTest store)
+    static long AnonymousBytes(MemberProcess store)
     {
         var line = File.ReadLines($"/proc/{store.ProcessId}/status")
             .Single(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));

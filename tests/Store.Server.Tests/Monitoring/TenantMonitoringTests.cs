@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Grpc.Core;
-using LocalCluster;
 using Store.Rpc.Monitoring;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
@@ -11,6 +10,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the metrics and logs of a member with tenants.</summary>
+[Tier2]
 public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member member)
     : IClassFixture<TenantMonitoringTests.Member>
 {
@@ -50,7 +50,9 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
             await watch.ResponseStream.MoveNext(Token);
         }
 
-        var metrics = await ScrapeUntilAsync(all => all[Series("request_failures_total", "reason=\"NoSpace\",")] == 1);
+        var metrics = await Wait.ForAsync(ScrapeAsync, all =>
+            all[Series("request_failures_total", "reason=\"NoSpace\",")] == 1
+        );
         Assert.InRange(metrics[Series("used_bytes")], 9_000, 10_000);
         Assert.InRange(metrics[Series("history_bytes")], 4_000, 5_000);
         Assert.InRange(metrics[Series("request_duration_seconds_count")], 1, 3);
@@ -66,7 +68,9 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
         Assert.All(ones, series => Assert.Equal(1, metrics[series]));
 
         await Cluster.Root.Tenants.DeleteAsync(new() { Name = "full", WithData = true }, cancellationToken: Token);
-        await ScrapeUntilAsync(all => !all.Keys.Any(series => series.Contains("\"full\"", StringComparison.Ordinal)));
+        await Wait.ForAsync(ScrapeAsync, all =>
+            !all.Keys.Any(series => series.Contains("\"full\"", StringComparison.Ordinal))
+        );
 
         static string Series(string name, string labels = "") => $"{Prefix}{name}{{{labels}tenant=\"full\"}}";
     }
@@ -107,7 +111,7 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
         await Cluster.Root.Kv.CompactAsync(new() { Revision = revision, Physical = true }, cancellationToken: Token);
         var exported = (await ScrapeAsync()).Keys.Select(series => series.Split('{')[0]);
         var used = new[] { "rules.yaml", "dashboards/tenants.json" }
-            .Select(file => Path.Combine(Binaries.RepositoryRoot, "charts/store-operator/monitoring", file))
+            .Select(file => Path.Combine(Repository.Root, "charts/store-operator/monitoring", file))
             .SelectMany(path => TenantMetric().Matches(File.ReadAllText(path)), (_, match) => match.Value);
         Assert.Empty(used.Except(exported));
     }
@@ -135,17 +139,16 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
 
     static async Task<JsonNode> FindAsync(string file, Func<JsonNode, bool> isMatch, Func<Task>? cause = null)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TimeSpan.FromMinutes(1));
-        for (; ; await Task.Delay(100, timeout.Token))
+        return (await Wait.ForAsync(TryFindAsync, found => found is not null))!;
+
+        async Task<JsonNode?> TryFindAsync()
         {
             await (cause?.Invoke() ?? Task.CompletedTask);
             using var reader = new StreamReader(
                 new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)
             );
             var lines = (await reader.ReadToEndAsync(Token)).Split('\n')[..^1].Where(line => line.StartsWith('{'));
-            if (lines.Select(line => JsonNode.Parse(line)!).FirstOrDefault(isMatch) is { } found)
-                return found;
+            return lines.Select(line => JsonNode.Parse(line)!).FirstOrDefault(isMatch);
         }
     }
 
@@ -156,15 +159,6 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
             http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", client.Token);
         using var response = await http.GetAsync(new Uri(url), Token);
         return response.StatusCode;
-    }
-
-    async Task<Dictionary<string, double>> ScrapeUntilAsync(Func<Dictionary<string, double>, bool> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TimeSpan.FromMinutes(1));
-        for (; ; await Task.Delay(100, timeout.Token))
-            if (await ScrapeAsync() is var metrics && condition(metrics))
-                return metrics;
     }
 
     async Task<Dictionary<string, double>> ScrapeAsync()

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using LocalCluster;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Config;
@@ -93,9 +92,9 @@ sealed class NodeCluster : IAsyncDisposable
     public async Task<StoreNode> LeaderAsync()
     {
         StoreNode? leader = null;
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => (leader = Running.FirstOrDefault(node => node.Loop.Status.Role == RaftRole.Leader)) is not null,
-            "a leader is elected"
+            description: "a leader is elected"
         );
         return leader!;
     }
@@ -133,17 +132,6 @@ sealed class NodeCluster : IAsyncDisposable
                 .Count;
 
     public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    public static async Task UntilAsync(Func<bool> condition, string description, int seconds = 30)
-    {
-        for (var attempt = 0; attempt < seconds * 50; attempt++)
-        {
-            if (condition())
-                return;
-            await Task.Delay(20, Cancellation);
-        }
-        Assert.Fail($"timed out waiting for this condition: {description}");
-    }
 
     public async ValueTask DisposeAsync()
     {

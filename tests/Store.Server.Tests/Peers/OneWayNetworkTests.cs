@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Config;
 using Store.Net.Certificates;
@@ -19,6 +18,7 @@ namespace Store.Server.Tests;
 /// Tests pairs of members in which connections can be opened in only one direction. Blocking one member's peer port has
 /// the same effect as blocking the other member's outbound connections.
 /// </summary>
+[Tier2]
 public sealed class OneWayNetworkTests : IDisposable
 {
     readonly TestCA ca = new("test-ca");
@@ -57,9 +57,9 @@ public sealed class OneWayNetworkTests : IDisposable
         using var http = new HttpClient();
         foreach (var (member, blocked) in new[] { (cluster[2], "inbound"), (cluster[0], "outbound") })
         {
-            await UntilAsync(
+            await Wait.UntilAsync(
                 () => member.Log().Contains($"\"blocked\":\"{blocked}\"", StringComparison.Ordinal),
-                $"{member.Name} reports the one-way connectivity"
+                description: $"{member.Name} reports the one-way connectivity"
             );
             Assert.Matches(
                 $"storecluster_peer_one_way{{.*blocked=\"{blocked}\"}} 1",
@@ -116,7 +116,7 @@ public sealed class OneWayNetworkTests : IDisposable
                 InitialClusterState = InitialClusterState.Existing,
             }
         );
-        await UntilAsync(() => Count(cluster[1]) == 1_500, "the snapshot is installed");
+        await Wait.UntilAsync(() => Count(cluster[1]) == 1_500, description: "the snapshot is installed");
     }
 
     [Fact]
@@ -195,15 +195,8 @@ public sealed class OneWayNetworkTests : IDisposable
         });
     }
 
-    static async Task UntilServedAsync(Func<Task<StoreError>> attempt)
-    {
-        var deadline = Environment.TickCount64 + 60_000;
-        while (await attempt() is var error and not StoreError.None)
-        {
-            Assert.True(Environment.TickCount64 < deadline, $"the request still fails with {error}");
-            await Task.Delay(50, Cancellation);
-        }
-    }
+    static Task<StoreError> UntilServedAsync(Func<Task<StoreError>> attempt) =>
+        Wait.ForAsync(attempt, error => error == StoreError.None, TimeSpan.FromMinutes(1));
 
     public void Dispose()
     {

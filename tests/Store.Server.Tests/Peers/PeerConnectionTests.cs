@@ -37,7 +37,7 @@ public sealed class PeerConnectionTests
             await cluster.StartAsync(i, options with { InitialAdvertisePeerUrls = [cluster.Url(3 + i)] });
         }
         await PutAsync(cluster[0], "before", "v");
-        await UntilAsync(() => Count(cluster[2]) == 1, "the first write is replicated");
+        await Wait.UntilAsync(() => Count(cluster[2]) == 1, description: "the first write is replicated");
 
         for (var round = 1; round <= 2; round++)
         {
@@ -50,7 +50,7 @@ public sealed class PeerConnectionTests
             Assert.Equal(10 * round + 1, Count(cluster[0]));
             Assert.Equal(10 * round - 9, Count(cluster[2]));
             Array.ForEach([toFirst, toSecond, toThird], proxy => proxy.Heal());
-            await UntilAsync(() => Count(cluster[2]) == 10 * round + 1, "the member has caught up");
+            await Wait.UntilAsync(() => Count(cluster[2]) == 10 * round + 1, description: "the member has caught up");
         }
         Assert.Equal(StoreError.None, await cluster[2].Loop.ReadIndexAsync(Cancellation));
 
@@ -114,9 +114,9 @@ public sealed class PeerConnectionTests
             NullLogger.Instance
         );
         network.AddPeer(id, [Address]);
-        await UntilAsync(() => failures.Value > before, "a connection attempt has failed");
+        await Wait.UntilAsync(() => failures.Value > before, description: "a connection attempt has failed");
         network.AddPeer(id, [cluster.Url(leader)]);
-        await UntilAsync(() => network.IsConnected(id), "the member is connected at its valid URL");
+        await Wait.UntilAsync(() => network.IsConnected(id), description: "the member is connected at its valid URL");
     }
 
     /// <summary>
@@ -152,7 +152,10 @@ public sealed class PeerConnectionTests
         // On a busy machine, the leadership transfer can time out, so retry it.
         while (await cluster.LeaderAsync() is var leader && leader != cluster[1])
             await leader.Loop.TransferLeadershipAsync(second, Cancellation);
-        await UntilAsync(() => cluster[0].Loop.Status.Leader == second, "the first member follows the second member");
+        await Wait.UntilAsync(
+            () => cluster[0].Loop.Status.Leader == second,
+            description: "the first member follows the second member"
+        );
         var granted = await cluster[1].Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } });
         return new(((LeaseGrantResponse)granted.Result!.Response!).ID);
     }
@@ -171,9 +174,9 @@ public sealed class PeerConnectionTests
         await cluster.StartAsync(0, cluster.Options(0, [0, 1]));
         // The backoff starts at 20 ms and doubles each time, with 50% jitter. The listener also receives RPC
         // connections.
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => dialTimes.Zip(dialTimes.Skip(1)).Any(times => times.Second - times.First > 1_000),
-            "the backoff exceeds one second"
+            description: "the backoff exceeds one second"
         );
         proxy.Stop();
         await accepting;
@@ -221,12 +224,15 @@ public sealed class PeerConnectionTests
                 InitialClusterState = InitialClusterState.Existing,
             }
         );
-        await UntilAsync(() => Count(cluster[1]) == 1_500, "the snapshot is installed");
+        await Wait.UntilAsync(() => Count(cluster[1]) == 1_500, description: "the snapshot is installed");
         Assert.True(cluster[1].Loop.Status.FirstIndex > new LogIndex(1_000));
         await cluster.StopAsync(1);
         await cluster.StartAsync(1);
         Assert.Equal(1_500, Count(cluster[1]));
         await PutAsync(cluster[0], "after", "v");
-        await UntilAsync(() => Count(cluster[1]) == 1_501, "replication continues after the snapshot");
+        await Wait.UntilAsync(
+            () => Count(cluster[1]) == 1_501,
+            description: "replication continues after the snapshot"
+        );
     }
 }

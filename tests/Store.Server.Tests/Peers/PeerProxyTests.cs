@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Google.Protobuf;
-using LocalCluster;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Net.Dialing;
 using Store.Node.Peers;
@@ -12,6 +11,7 @@ using static Store.Server.Tests.NodeCluster;
 namespace Store.Server.Tests;
 
 /// <summary>Tests peer connections through real HTTP proxies.</summary>
+[Tier2]
 public sealed class PeerProxyTests : IDisposable
 {
     const string PassUpgrades = """
@@ -40,7 +40,10 @@ public sealed class PeerProxyTests : IDisposable
     {
         await using var cluster = await StartBehindNginxAsync("");
         var expected = $"{cluster[1].PeerUrl} responded with status 426";
-        await UntilAsync(() => cluster[0].Log().Contains(expected, StringComparison.Ordinal), expected);
+        await Wait.UntilAsync(
+            () => cluster[0].Log().Contains(expected, StringComparison.Ordinal),
+            description: expected
+        );
         Assert.Contains("WebSocket upgrades", cluster[0].Log(), StringComparison.Ordinal);
     }
 
@@ -127,7 +130,7 @@ public sealed class PeerProxyTests : IDisposable
         var file = Path.Combine(directory, "configuration");
         await File.WriteAllTextAsync(file, configuration, Cancellation);
         proxy = Shell.Start(new(program, [.. arguments, file]) { RedirectStandardOutput = true });
-        await UntilAsync(() => IsListening(port), $"{program} is listening");
+        await Wait.UntilAsync(() => IsListening(port), description: $"{program} is listening");
     }
 
     static bool IsListening(int port)

@@ -24,9 +24,9 @@ public sealed class RestoredClusterTests
         await using var cluster = await StartAsync(3, logger: log);
         var leader = await cluster.LeaderAsync();
         await PutAsync(leader, "restored", "v");
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster.Running.All(node => node.Loop.View.Cluster.Incarnation != 0),
-            "all members have the incarnation"
+            description: "all members have the incarnation"
         );
         var snapshot = Save(leader);
         for (var i = 0; i < 10; i++)
@@ -38,10 +38,10 @@ public sealed class RestoredClusterTests
             Restore(snapshot, Options(i));
         await cluster.StartAsync(2, Options(2));
         await cluster.StartAsync(0, Options(0));
-        await UntilAsync(() => log.Any("the peer still has data"), "member 0 logs the rejection");
-        await UntilAsync(() => log.Any("this member still has data"), "member 2 logs the rejection");
+        await Wait.UntilAsync(() => log.Any("the peer still has data"), description: "member 0 logs the rejection");
+        await Wait.UntilAsync(() => log.Any("this member still has data"), description: "member 2 logs the rejection");
         await cluster.StartAsync(1, Options(1));
-        await UntilAsync(() => IsLeader(0) || IsLeader(1), "a restored member is the leader");
+        await Wait.UntilAsync(() => IsLeader(0) || IsLeader(1), description: "a restored member is the leader");
         Assert.Equal([1, 1], new[] { 0, 1 }.Select(i => Count(cluster[i])));
 
         ServerOptions Options(int i) => cluster.Options(i, [0, 1, 2]);

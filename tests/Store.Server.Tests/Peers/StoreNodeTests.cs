@@ -84,7 +84,10 @@ public sealed class StoreNodeTests
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}") };
             replies.Add(loop.ProposeAsync(new() { Put = put }, request));
             requests.Add(request);
-            await UntilAsync(() => request.Write is { Persisted: > 0 }, "the leader has persisted the put");
+            await Wait.UntilAsync(
+                () => request.Write is { Persisted: > 0 },
+                description: "the leader has persisted the put"
+            );
         }
 
         foreach (var i in others)
@@ -97,7 +100,10 @@ public sealed class StoreNodeTests
     public async Task Members_publish_their_attributes_and_the_cluster_version_is_set()
     {
         await using var cluster = await StartAsync(3);
-        await UntilAsync(() => cluster[0].Loop.View.Cluster.Version == "3.7.0", "the cluster version is set");
+        await Wait.UntilAsync(
+            () => cluster[0].Loop.View.Cluster.Version == "3.7.0",
+            description: "the cluster version is set"
+        );
         Assert.All(cluster[0].Loop.View.Cluster.Members.Values, member => Assert.Single(member.ClientUrls));
     }
 
@@ -111,7 +117,7 @@ public sealed class StoreNodeTests
         for (var i = 0; i < 20; i++)
             Assert.Equal(StoreError.None, (await PutAsync(cluster[follower], $"k{i}", "v")).Error);
         await cluster.StartAsync(leader);
-        await UntilAsync(() => Count(cluster[leader]) == 21, "the old leader has caught up");
+        await Wait.UntilAsync(() => Count(cluster[leader]) == 21, description: "the old leader has caught up");
     }
 
     [Fact]
@@ -126,14 +132,20 @@ public sealed class StoreNodeTests
             await Task.WhenAll(Enumerable.Range(i, 50).Select(n => PutAsync(cluster[leader], $"k{n}", "v")));
         await TruncateLogAsync(cluster[leader]);
         await cluster.StartAsync(follower);
-        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the snapshot is installed");
+        await Wait.UntilAsync(() => Count(cluster[follower]) == 1_500, description: "the snapshot is installed");
         await PutAsync(cluster[leader], "after", "v");
-        await UntilAsync(() => Count(cluster[follower]) == 1_501, "replication continues after the snapshot");
+        await Wait.UntilAsync(
+            () => Count(cluster[follower]) == 1_501,
+            description: "replication continues after the snapshot"
+        );
         var sent = PeerMetrics.SentBytes.WithLabels(("To", cluster[follower].Identity.MemberId.ToString()));
         Assert.InRange(sent.Value, 1 << 19, long.MaxValue);
         await cluster.StopAsync(follower);
         await cluster.StartAsync(follower);
-        await UntilAsync(() => Count(cluster[follower]) == 1_501, "the state is intact after a restart");
+        await Wait.UntilAsync(
+            () => Count(cluster[follower]) == 1_501,
+            description: "the state is intact after a restart"
+        );
     }
 
     [Fact]
@@ -172,13 +184,16 @@ public sealed class StoreNodeTests
             }
         );
         Assert.Equal(id, cluster[1].Identity.MemberId);
-        await UntilAsync(() => Count(cluster[1]) == 10, "the learner has caught up");
+        await Wait.UntilAsync(() => Count(cluster[1]) == 10, description: "the learner has caught up");
         Reply promoted = default;
         // The request is sent to the learner, which forwards it to the leader.
         for (var attempt = 0; attempt < 50 && (attempt == 0 || promoted.Error == StoreError.LearnerNotReady); attempt++)
             promoted = await ChangeMembershipAsync(cluster[1], ConfigChangeKind.Promote, new() { ID = id.Value });
         Assert.Equal(StoreError.None, promoted.Error);
-        await UntilAsync(() => cluster[1].Loop.Status.Config.Voters.Count == 2, "both members are voters");
+        await Wait.UntilAsync(
+            () => cluster[1].Loop.Status.Config.Voters.Count == 2,
+            description: "both members are voters"
+        );
     }
 
     [Fact]
@@ -186,9 +201,9 @@ public sealed class StoreNodeTests
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members.Values.All(member => member.Version.Length > 0),
-            "all members have started"
+            description: "all members have started"
         );
         Assert.Equal(StoreError.None, (await RemoveAsync(cluster[leader], cluster[follower])).Error);
         var end = await cluster[follower].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
@@ -210,9 +225,9 @@ public sealed class StoreNodeTests
     {
         await using var cluster = await StartAsync(2);
         var (leader, other) = await cluster.RolesAsync();
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members.Values.All(member => member.Version.Length > 0),
-            "all members have started"
+            description: "all members have started"
         );
         var removed = await RemoveAsync(cluster[removesItself ? leader : other], cluster[leader]);
         // The removed member may stop before it can respond.
@@ -243,7 +258,7 @@ public sealed class StoreNodeTests
         var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("leased"), Lease = lease.Value };
         await node.Loop.ProposeAsync(new() { Put = put });
         Assert.Equal(1, Count(node));
-        await UntilAsync(() => Count(node) == 0, "the lease has expired and its key is deleted");
+        await Wait.UntilAsync(() => Count(node) == 0, description: "the lease has expired and its key is deleted");
     }
 
     [Fact]
@@ -353,9 +368,9 @@ public sealed class StoreNodeTests
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         var id = cluster[follower].Identity.MemberId;
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members[id].ClientUrls.Length > 0,
-            "the member has published its client URLs"
+            description: "the member has published its client URLs"
         );
         await cluster.StopAsync(follower);
         var options = cluster.Options(follower, [0, 1, 2]) with { InitialClusterState = state };
@@ -375,9 +390,9 @@ public sealed class StoreNodeTests
         await using var cluster = await StartAsync(3);
         var (leader, wiped) = await cluster.RolesAsync();
         var lagging = 3 - leader - wiped;
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => cluster.Running.All(node => node.Loop.View.Cluster.Members.Values.All(m => m.ClientUrls.Length > 0)),
-            "all members have published their client URLs"
+            description: "all members have published their client URLs"
         );
         await cluster.StopAsync(lagging);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "k", "v")).Error);
@@ -396,7 +411,7 @@ public sealed class StoreNodeTests
         await cluster.StopAsync(wiped);
         await cluster.StartAsync(leader);
         await cluster.LeaderAsync();
-        await UntilAsync(() => Count(cluster[lagging]) == 1, "the write is replicated");
+        await Wait.UntilAsync(() => Count(cluster[lagging]) == 1, description: "the write is replicated");
 
         async Task AssertStopsAsync()
         {
@@ -410,22 +425,12 @@ public sealed class StoreNodeTests
     /// Removes a member. The request is retried, because a removal is allowed only after the members have been
     /// connected for 5 seconds.
     /// </summary>
-    static async Task<Reply> RemoveAsync(StoreNode receiver, StoreNode target)
-    {
-        Reply removed = default;
-        for (var attempt = 0; attempt < 200; attempt++)
-        {
-            removed = await ChangeMembershipAsync(
-                receiver,
-                ConfigChangeKind.Remove,
-                new() { ID = target.Identity.MemberId.Value }
-            );
-            if (removed.Error is not (StoreError.UnhealthyCluster or StoreError.NoLeader))
-                break;
-            await Task.Delay(100, Cancellation);
-        }
-        return removed;
-    }
+    static Task<Reply> RemoveAsync(StoreNode receiver, StoreNode target) =>
+        Wait.ForAsync(
+            () =>
+                ChangeMembershipAsync(receiver, ConfigChangeKind.Remove, new() { ID = target.Identity.MemberId.Value }),
+            removed => removed.Error is not (StoreError.UnhealthyCluster or StoreError.NoLeader)
+        );
 
     internal static Task<Reply> ChangeMembershipAsync(StoreNode node, ConfigChangeKind kind, Member member) =>
         node.Loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, Cancellation);
@@ -442,6 +447,9 @@ public sealed class StoreNodeTests
             return true;
         });
         await PutAsync(node, "k0", "v");
-        await UntilAsync(() => node.Loop.Status.FirstIndex > new LogIndex(1_000), "the log is truncated");
+        await Wait.UntilAsync(
+            () => node.Loop.Status.FirstIndex > new LogIndex(1_000),
+            description: "the log is truncated"
+        );
     }
 }

@@ -12,6 +12,7 @@ namespace Store.Server.Tests;
 /// Regression tests for cases in which the store behaved differently from etcd toward clients, scripts or monitoring
 /// tools.
 /// </summary>
+[Tier2]
 public sealed class ClientCompatibilityTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -25,9 +26,9 @@ public sealed class ClientCompatibilityTests
     [InlineData("http://127.0.0.1:2379")]
     public async Task A_request_whose_host_header_is_not_a_valid_host_is_served(string host)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var http = new HttpClient(new HostHeaderHandler(host));
-        using var channel = GrpcChannel.ForAddress(store.Url, new() { HttpClient = http });
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl, new() { HttpClient = http });
         for (var i = 1; i <= 3; i++)
         {
             var put = await new KV.KVClient(channel).PutAsync(new() { Key = Text("a") }, cancellationToken: Token);
@@ -39,11 +40,9 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task Downgrade_validation_returns_the_cluster_version_in_the_format_of_etcd()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        await TlsClientTests.Until(() =>
-            store.Output.Contains("set initial cluster version", StringComparison.Ordinal)
-        );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        await Wait.UntilAsync(() => store.Log().Contains("set initial cluster version", StringComparison.Ordinal));
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var response = await new Maintenance.MaintenanceClient(channel).DowngradeAsync(
             new() { Action = DowngradeRequest.Types.DowngradeAction.Validate, Version = "3.6" },
             cancellationToken: Token
@@ -54,7 +53,7 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task A_watch_client_that_half_closes_its_connection_gets_a_graceful_close()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         CloseTrackingStream? connection = null;
         using var handler = new SocketsHttpHandler
         {
@@ -65,7 +64,7 @@ public sealed class ClientCompatibilityTests
                 return connection = new(socket);
             },
         };
-        using var channel = GrpcChannel.ForAddress(store.Url, new() { HttpHandler = handler });
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl, new() { HttpHandler = handler });
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Text("a") } }, Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));
@@ -79,8 +78,8 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task Many_large_concurrent_puts_on_one_connection_all_succeed()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--memory-budget=256MiB");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--memory-budget=256MiB");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var value = ByteString.CopyFrom(new byte[1_400_000]);
         var puts = Enumerable
             .Range(0, 150)
@@ -99,8 +98,8 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task The_reported_database_size_approaches_the_quota_as_the_store_fills_up()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--quota-backend-bytes=10000000");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--quota-backend-bytes=10000000");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         for (var i = 0; i < 9; i++)
             await new KV.KVClient(channel).PutAsync(
                 new() { Key = Text($"{i}"), Value = Text(new('v', 1_000_000)) },
@@ -114,8 +113,8 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task Exceeding_the_quota_raises_a_NOSPACE_alarm_that_a_client_can_list_and_disarm()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--quota-backend-bytes=100000");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync("--quota-backend-bytes=100000");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
         // In an empty store, the next command of the leader would clear the alarm.
         await kv.PutAsync(new() { Key = Text("b"), Value = Text(new('v', 95_000)) }, cancellationToken: Token);
@@ -143,8 +142,8 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task HashKV_returns_the_same_hash_for_a_revision_before_and_after_its_compaction()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
         for (var i = 0; i < 6; i++)
             await kv.PutAsync(new() { Key = Text("a"), Value = Text($"{i}") }, cancellationToken: Token);
@@ -158,10 +157,10 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task The_gateway_returns_an_empty_JSON_object_for_a_defragmentation()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var http = new HttpClient();
         using var response = await http.PostAsync(
-            store.Url + "/v3/maintenance/defragment",
+            store.ClientUrl + "/v3/maintenance/defragment",
             new StringContent("{}"),
             Token
         );
@@ -172,8 +171,8 @@ public sealed class ClientCompatibilityTests
     [Fact]
     public async Task Every_response_header_contains_the_leader_ID()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var (kv, maintenance) = (new KV.KVClient(channel), new Maintenance.MaintenanceClient(channel));
         var leader = (await maintenance.StatusAsync(new(), cancellationToken: Token)).Leader;
         Assert.NotEqual(0UL, leader);

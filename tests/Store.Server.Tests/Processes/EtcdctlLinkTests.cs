@@ -1,5 +1,4 @@
 using System.Text.Json;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -8,6 +7,7 @@ namespace Store.Server.Tests;
 /// The image contains etcdctl and etcdutl as links to the store executable, for health checks and restores that run
 /// inside the container.
 /// </summary>
+[Tier2]
 public sealed class EtcdctlLinkTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("etcdctl-").FullName;
@@ -15,7 +15,7 @@ public sealed class EtcdctlLinkTests : IDisposable
     public EtcdctlLinkTests()
     {
         foreach (var name in new[] { "etcdctl", "etcdutl" })
-            File.CreateSymbolicLink(Path.Combine(directory, name), StoreUnderTest.Executable);
+            File.CreateSymbolicLink(Path.Combine(directory, name), Binaries.Store);
     }
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -23,24 +23,24 @@ public sealed class EtcdctlLinkTests : IDisposable
     [Fact]
     public async Task Endpoint_health_prints_the_same_output_as_etcdctl()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         var unreachable = $"http://127.0.0.1:{Ports.Allocate()}";
 
-        var healthy = await RunAsync("endpoint", "health", "--endpoints", store.Url);
+        var healthy = await RunAsync("endpoint", "health", "--endpoints", store.ClientUrl);
         Assert.Equal((0, ""), (healthy.Code, healthy.Error));
         Assert.StartsWith(
-            $"{store.Url} is healthy: successfully committed proposal: took = ",
+            $"{store.ClientUrl} is healthy: successfully committed proposal: took = ",
             healthy.Output,
             StringComparison.Ordinal
         );
-        var all = await RunAsync($"--endpoints={store.Url}", "endpoint", "health", "--cluster", "-w", "json");
+        var all = await RunAsync($"--endpoints={store.ClientUrl}", "endpoint", "health", "--cluster", "-w", "json");
         var health = JsonDocument.Parse(all.Output).RootElement[0];
         Assert.Equal(
-            (store.Url, true),
+            (store.ClientUrl, true),
             (health.GetProperty("endpoint").GetString(), health.GetProperty("health").GetBoolean())
         );
 
-        var unhealthy = await RunAsync("endpoint", "health", $"--endpoints={store.Url},{unreachable}");
+        var unhealthy = await RunAsync("endpoint", "health", $"--endpoints={store.ClientUrl},{unreachable}");
         Assert.Equal(1, unhealthy.Code);
         Assert.StartsWith(
             $"{unreachable} is unhealthy: failed to commit proposal: Connection refused",
@@ -65,15 +65,12 @@ public sealed class EtcdctlLinkTests : IDisposable
         var link = Path.Combine(directory, "etcdutl");
         var missing = Path.Combine(directory, "missing.db");
         Task<(int Code, string Output, string Error)> CallAsync(string file, params string[] arguments) =>
-            StoreUnderTest.RunAsync(file, arguments, null, Token);
+            Commands.RunAsync(file, arguments, null, Token);
 
-        var expected = await CallAsync(StoreUnderTest.Executable, "snapshot", "status", missing, "-w", "json");
+        var expected = await CallAsync(Binaries.Store, "snapshot", "status", missing, "-w", "json");
         Assert.Equal(1, expected.Code);
         Assert.Equal(expected, await CallAsync(link, "-w", "json", "snapshot", "status", missing));
-        Assert.Equal(
-            expected,
-            await CallAsync(StoreUnderTest.Executable, "etcdutl", "snapshot", "status", missing, "-w", "json")
-        );
+        Assert.Equal(expected, await CallAsync(Binaries.Store, "etcdutl", "snapshot", "status", missing, "-w", "json"));
         // etcdctl provided the snapshot commands up to etcd 3.5. Scripts that use those commands also pass connection
         // flags.
         Assert.Equal(
@@ -90,7 +87,7 @@ public sealed class EtcdctlLinkTests : IDisposable
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
     Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
-        StoreUnderTest.RunAsync(
+        Commands.RunAsync(
             Path.Combine(directory, "etcdctl"),
             arguments,
             null,

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -8,6 +7,7 @@ namespace Store.Server.Tests;
 /// Runs etcd's command-line client against one member. The tests use version 3.5 and version 3.4, which is still widely
 /// installed.
 /// </summary>
+[Tier2]
 public class EtcdctlTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -17,7 +17,7 @@ public class EtcdctlTests
     [InlineData("3.5")]
     public async Task Keys_are_written_read_and_deleted(string version)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         Assert.Equal("OK\n", await RunAsync(version, store, "put", "a", "1"));
         Assert.Equal(
             "OK\n1\n",
@@ -45,7 +45,7 @@ public class EtcdctlTests
     [InlineData("3.5")]
     public async Task A_transaction_runs_the_branch_that_its_comparisons_select(string version)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         const string txn = "value(\"a\") = \"1\"\n\nput a 2\nget a\n\nget b\n\n";
         await RunAsync(version, store, "put", "a", "1");
         Assert.Equal("SUCCESS\n\nOK\n\na\n2\n", await RunAsync(version, store, ["txn"], txn));
@@ -57,7 +57,7 @@ public class EtcdctlTests
     [InlineData("3.5")]
     public async Task Reads_of_compacted_revisions_are_rejected_with_the_error_text_of_etcd(string version)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         for (var i = 0; i < 4; i++)
             await RunAsync(version, store, "put", "a", $"{i}");
         Assert.Equal("compacted revision 4\n", await RunAsync(version, store, "compaction", "4", "--physical"));
@@ -88,11 +88,11 @@ public class EtcdctlTests
     [InlineData("3.5")]
     public async Task Etcdctl_prints_the_member_list_status_and_hashes(string version)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         await RunAsync(version, store, "put", "a", "1");
         var member = (await JsonAsync(version, store, "member", "list")).GetProperty("members")[0];
         Assert.Equal("one", member.GetProperty("name").GetString());
-        Assert.Equal(store.Url, member.GetProperty("clientURLs")[0].GetString());
+        Assert.Equal(store.ClientUrl, member.GetProperty("clientURLs")[0].GetString());
         var status = (await JsonAsync(version, store, "endpoint", "status"))[0].GetProperty("Status");
         Assert.Equal(member.GetProperty("ID").GetUInt64(), status.GetProperty("leader").GetUInt64());
         Assert.StartsWith("3.7.", status.GetProperty("version").GetString(), StringComparison.Ordinal);
@@ -112,27 +112,27 @@ public class EtcdctlTests
         );
     }
 
-    static Task<string> RunAsync(string version, StoreUnderTest store, params string[] arguments) =>
+    static Task<string> RunAsync(string version, MemberProcess store, params string[] arguments) =>
         RunAsync(version, store, arguments, null);
 
-    static async Task<string> RunAsync(string version, StoreUnderTest store, string[] arguments, string? input)
+    static async Task<string> RunAsync(string version, MemberProcess store, string[] arguments, string? input)
     {
-        var (code, output, error) = await StoreUnderTest.RunAsync(
+        var (code, output, error) = await Commands.RunAsync(
             Binaries.EtcdctlOf(version),
-            ["--endpoints=" + store.Url, "--command-timeout=30s", "--dial-timeout=30s", .. arguments],
+            ["--endpoints=" + store.ClientUrl, "--command-timeout=30s", "--dial-timeout=30s", .. arguments],
             input,
             Token,
             ("ETCDCTL_API", "3")
         );
-        Assert.True(code == 0, error + output + store.Output);
+        Assert.True(code == 0, error + output + store.Log());
         return output;
     }
 
-    static async Task<string> FailAsync(string version, StoreUnderTest store, params string[] arguments)
+    static async Task<string> FailAsync(string version, MemberProcess store, params string[] arguments)
     {
-        var (code, output, error) = await StoreUnderTest.RunAsync(
+        var (code, output, error) = await Commands.RunAsync(
             Binaries.EtcdctlOf(version),
-            ["--endpoints=" + store.Url, "--command-timeout=30s", "--dial-timeout=30s", .. arguments],
+            ["--endpoints=" + store.ClientUrl, "--command-timeout=30s", "--dial-timeout=30s", .. arguments],
             null,
             Token,
             ("ETCDCTL_API", "3")
@@ -141,6 +141,6 @@ public class EtcdctlTests
         return error + output;
     }
 
-    static async Task<JsonElement> JsonAsync(string version, StoreUnderTest store, params string[] arguments) =>
+    static async Task<JsonElement> JsonAsync(string version, MemberProcess store, params string[] arguments) =>
         JsonDocument.Parse(await RunAsync(version, store, [.. arguments, "--write-out=json"])).RootElement;
 }

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -7,6 +6,7 @@ namespace Store.Server.Tests;
 /// Verifies that real processes exit with the documented codes. The tests use literal numbers because the codes are a
 /// public contract.
 /// </summary>
+[Tier2]
 public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     : IClassFixture<ExitCodeTests.StoppedMember>,
         IDisposable
@@ -69,7 +69,7 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     [Fact]
     public async Task A_full_disk_is_not_reported_as_corruption()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
         await AssertExitCodeAsync(14, InMountNamespace($"mount -t tmpfs -o size=16k none {directory}"));
     }
 
@@ -105,7 +105,7 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     [Fact]
     public async Task A_read_only_file_system_is_an_IO_error()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
         await AssertExitCodeAsync(16, InMountNamespace($"mount --bind -o ro {directory} {directory}"));
     }
 
@@ -124,12 +124,12 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     async Task AssertExitCodeAsync(int expected, string[]? wrapper = null, string[]? flags = null)
     {
         var (client, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
-        var (code, _, error) = await StoreUnderTest.RunAsync(
+        var (code, _, error) = await Commands.RunAsync(
             "timeout",
             [
                 "30",
                 .. wrapper ?? [],
-                StoreUnderTest.Executable,
+                Binaries.Store,
                 "--name=one",
                 $"--data-dir={directory}",
                 $"--listen-client-urls={client}",
@@ -148,18 +148,18 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     /// <summary>Provides the data directory of a member that was started and then stopped.</summary>
     public sealed class StoppedMember : IAsyncLifetime
     {
-        StoreUnderTest store = null!;
+        MemberProcess store = null!;
 
         public async ValueTask InitializeAsync()
         {
-            store = await StoreUnderTest.StartAsync(Token);
-            await store.StopAsync(Token);
+            store = await MemberProcess.StartSingleAsync();
+            await store.StopAsync();
         }
 
         public string Copy()
         {
             var copy = Directory.CreateTempSubdirectory("store-exit-").FullName;
-            Shell.Run("cp", "-a", "--sparse=always", Path.Combine(store.DirectoryPath, "member"), copy).Succeeded();
+            Shell.Run("cp", "-a", "--sparse=always", Path.Combine(store.DataDirectory, "member"), copy).Succeeded();
             return copy;
         }
 

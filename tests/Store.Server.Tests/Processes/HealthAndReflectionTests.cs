@@ -15,8 +15,8 @@ public class HealthAndReflectionTests
     [Fact]
     public async Task The_server_and_each_service_report_the_serving_status()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var health = new Health.HealthClient(channel);
         foreach (var service in new[] { "", "etcdserverpb.KV", "v3lockpb.Lock" })
             Assert.Equal(
@@ -32,8 +32,8 @@ public class HealthAndReflectionTests
     [Fact]
     public async Task A_manually_raised_CORRUPT_alarm_blocks_writes_but_allows_reads()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         await RaiseCorruptAsync(channel);
         var (kv, key) = (new Protocol.Etcdserverpb.KV.KVClient(channel), ByteString.CopyFromUtf8("a"));
         var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
@@ -58,11 +58,11 @@ public class HealthAndReflectionTests
     [Fact]
     public async Task A_member_that_is_not_ready_lists_its_checks_in_the_format_of_etcd()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         await RaiseCorruptAsync(channel);
         using var http = new HttpClient();
-        using var response = await http.GetAsync(store.Url + "/readyz", Token);
+        using var response = await http.GetAsync(store.ClientUrl + "/readyz", Token);
         Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, response.StatusCode);
         Assert.Equal(
             "[-]data_corruption failed: alarm activated: CORRUPT\n[+]serializable_read"
@@ -74,8 +74,8 @@ public class HealthAndReflectionTests
     [Fact]
     public async Task Both_versions_of_the_reflection_API_describe_the_services()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var v1Alpha = new global::Grpc.Reflection.V1Alpha.ServerReflection.ServerReflectionClient(
             channel
         ).ServerReflectionInfo(cancellationToken: Token);

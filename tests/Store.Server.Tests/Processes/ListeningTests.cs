@@ -1,12 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Store.Server.Tests;
 
 /// <summary>Tests listeners other than a single TCP port, and output locations other than the data directory.</summary>
+[Tier2]
 public sealed class ListeningTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("store-listening-").FullName;
@@ -18,9 +18,9 @@ public sealed class ListeningTests : IDisposable
     {
         var file = Path.Combine(directory, "store.sock");
         string[] flags = [$"--listen-client-urls=unix://{file}", $"--advertise-client-urls=unix://{file}"];
-        await (await StoreUnderTest.StartAsync(Token, flags)).DisposeAsync();
+        await (await MemberProcess.StartSingleAsync(flags)).DisposeAsync();
         Assert.True(File.Exists(file));
-        await using var store = await StoreUnderTest.StartAsync(Token, flags);
+        await using var store = await MemberProcess.StartSingleAsync(flags);
         using var http = new HttpClient(
             new SocketsHttpHandler
             {
@@ -38,8 +38,8 @@ public sealed class ListeningTests : IDisposable
             StringComparison.Ordinal
         );
 
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             [$"--data-dir={directory}/other", "--log-level=error", .. flags],
             null,
             Token
@@ -54,10 +54,9 @@ public sealed class ListeningTests : IDisposable
     [Fact]
     public async Task A_member_that_listens_on_the_IPv4_wildcard_address_also_accepts_IPv6_connections()
     {
-        Assert.SkipUnless(Socket.OSSupportsIPv6, "this machine does not support IPv6");
+        Prerequisite.RequireTier2("IPv6");
         var (client, peer, metrics) = (Ports.Allocate(), Ports.Allocate(), Ports.Allocate());
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             $"--listen-client-urls=http://0.0.0.0:{client}",
             $"--listen-peer-urls=http://0.0.0.0:{peer}",
             $"--listen-metrics-urls=http://0.0.0.0:{metrics}"
@@ -77,8 +76,7 @@ public sealed class ListeningTests : IDisposable
     public async Task TCP_keepalive_probes_start_after_a_connection_is_idle_for_30_seconds(bool reusePort)
     {
         var (peer, metrics) = (Ports.Allocate(), Ports.Allocate());
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             $"--socket-reuse-port={reusePort}",
             $"--listen-peer-urls=http://127.0.0.1:{peer}",
             $"--listen-metrics-urls=http://127.0.0.1:{metrics}"
@@ -88,9 +86,9 @@ public sealed class ListeningTests : IDisposable
             using var client = new TcpClient();
             await client.ConnectAsync(IPAddress.Loopback, port, Token);
             var from = ((IPEndPoint)client.Client.LocalEndPoint!).Port;
-            string[]? accepted;
-            while ((accepted = Established(port, from)) is null)
-                await Task.Delay(10, Token);
+            var accepted = (
+                await Wait.ForAsync(() => Task.FromResult(Established(port, from)), row => row is not null)
+            )!;
             // The field contains the timer type (2 is keepalive) and the time until it expires, in hundredths of a
             // second.
             Assert.Matches("^02:00000[0-9A-B]..$", accepted[5]);
@@ -140,15 +138,15 @@ public sealed class ListeningTests : IDisposable
     public async Task HTTP_and_gRPC_use_separate_ports_when_client_HTTP_URLs_are_set()
     {
         var plain = $"http://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(Token, $"--listen-client-http-urls={plain}");
+        await using var store = await MemberProcess.StartSingleAsync($"--listen-client-http-urls={plain}");
         using var http = new HttpClient();
         Assert.Contains(
             "\"etcdserver\"",
             await http.GetStringAsync(plain + "/version", Token),
             StringComparison.Ordinal
         );
-        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(store.Url + "/version", Token)).StatusCode);
-        Assert.Equal("", await StatusAsync(store.Url));
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(store.ClientUrl + "/version", Token)).StatusCode);
+        Assert.Equal("", await StatusAsync(store.ClientUrl));
         Assert.Matches("^gRPC .*--listen-client-http-urls", await StatusAsync(plain));
 
         static async Task<string> StatusAsync(string url)
@@ -173,22 +171,21 @@ public sealed class ListeningTests : IDisposable
     public async Task The_WAL_directory_and_the_log_file_are_written_to_the_configured_paths()
     {
         var (wal, log) = (Path.Combine(directory, "wal"), Path.Combine(directory, "lines", "store.log"));
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
+        await using var store = await MemberProcess.StartSingleAsync(
             $"--wal-dir={wal}",
             $"--log-outputs=stderr,{log}",
             "--enable-log-rotation"
         );
         Assert.NotEmpty(Directory.GetFiles(wal, "*.wal"));
-        Assert.False(Directory.Exists(Path.Combine(store.DirectoryPath, "member", "wal")));
+        Assert.False(Directory.Exists(Path.Combine(store.DataDirectory, "member", "wal")));
 
         // Read the file after the process exits, because each line, including the readiness line that the test waits
         // for, is written to stderr before it is written to the file.
-        Assert.Equal(0, await store.StopAsync(Token));
+        Assert.Equal(0, await store.StopAsync());
         Assert.Contains("ready to serve client requests", File.ReadAllText(log), StringComparison.Ordinal);
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            [$"--name=one", $"--data-dir={store.DirectoryPath}", "--log-level=error"],
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
+            [$"--name=one", $"--data-dir={store.DataDirectory}", "--log-level=error"],
             null,
             Token
         );

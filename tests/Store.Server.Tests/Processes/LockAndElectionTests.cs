@@ -11,7 +11,7 @@ namespace Store.Server.Tests;
 /// <summary>Tests etcd's Lock and Election services on one real member.</summary>
 public class LockAndElectionTests : IAsyncLifetime
 {
-    StoreUnderTest store = null!;
+    MemberProcess store = null!;
     GrpcChannel channel = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -24,8 +24,8 @@ public class LockAndElectionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        store = await StoreUnderTest.StartAsync(Token);
-        channel = GrpcChannel.ForAddress(store.Url);
+        store = await MemberProcess.StartSingleAsync();
+        channel = GrpcChannel.ForAddress(store.ClientUrl);
     }
 
     public async ValueTask DisposeAsync()
@@ -44,9 +44,9 @@ public class LockAndElectionTests : IAsyncLifetime
         Assert.Equal(held.Header.Revision, (await GetAsync(held.Key)).CreateRevision);
 
         var next = Locks.LockAsync(new() { Name = Bytes("l"), Lease = second }, cancellationToken: Token).ResponseAsync;
-        await UntilAsync(async () => await CountAsync("l/") == 2);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 2);
         var last = Locks.LockAsync(new() { Name = Bytes("l"), Lease = third }, cancellationToken: Token).ResponseAsync;
-        await UntilAsync(async () => await CountAsync("l/") == 3);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 3);
 
         await Locks.UnlockAsync(new() { Key = held.Key }, cancellationToken: Token);
         Assert.Equal($"l/{second:x}", (await next).Key.ToStringUtf8());
@@ -73,10 +73,10 @@ public class LockAndElectionTests : IAsyncLifetime
         var waiting = Locks
             .LockAsync(new() { Name = Bytes("l"), Lease = await GrantAsync() }, cancellationToken: cancellation.Token)
             .ResponseAsync;
-        await UntilAsync(async () => await CountAsync("l/") == 2);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 2);
         await cancellation.CancelAsync();
         await Assert.ThrowsAsync<RpcException>(() => waiting);
-        await UntilAsync(async () => await CountAsync("l/") == 1);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 1);
         Assert.NotNull(await GetAsync(held.Key));
     }
 
@@ -88,9 +88,9 @@ public class LockAndElectionTests : IAsyncLifetime
         var expiring = Locks
             .LockAsync(new() { Name = Bytes("l"), Lease = second }, cancellationToken: Token)
             .ResponseAsync;
-        await UntilAsync(async () => await CountAsync("l/") == 2);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 2);
         var next = Locks.LockAsync(new() { Name = Bytes("l"), Lease = third }, cancellationToken: Token).ResponseAsync;
-        await UntilAsync(async () => await CountAsync("l/") == 3);
+        await Wait.UntilAsync(async () => await CountAsync("l/") == 3);
         await RevokeAsync(second);
         await RevokeAsync(first);
         Assert.Equal($"l/{third:x}", (await next).Key.ToStringUtf8());
@@ -109,7 +109,7 @@ public class LockAndElectionTests : IAsyncLifetime
         var waiting = Elections
             .CampaignAsync(new() { Name = Bytes("e"), Lease = second }, cancellationToken: Token)
             .ResponseAsync;
-        await UntilAsync(async () => await CountAsync("e/") == 2);
+        await Wait.UntilAsync(async () => await CountAsync("e/") == 2);
         await Keys.DeleteRangeAsync(new() { Key = Bytes($"e/{second:x}") }, cancellationToken: Token);
         await AssertRejectedAsync("election: not leader", () => waiting);
         Assert.Equal(1, await CountAsync("e/"));
@@ -168,7 +168,7 @@ public class LockAndElectionTests : IAsyncLifetime
                 cancellationToken: Token
             )
             .ResponseAsync;
-        await UntilAsync(async () => await CountAsync("e/") == 2);
+        await Wait.UntilAsync(async () => await CountAsync("e/") == 2);
         await Elections.ProclaimAsync(
             new() { Leader = one.Leader, Value = Bytes("still one") },
             cancellationToken: Token
@@ -225,14 +225,6 @@ public class LockAndElectionTests : IAsyncLifetime
     {
         Assert.True(await observing.ResponseStream.MoveNext(Token).WaitAsync(TimeSpan.FromSeconds(30), Token));
         return observing.ResponseStream.Current.Kv.Value.ToStringUtf8();
-    }
-
-    static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TimeSpan.FromSeconds(30));
-        while (!await condition())
-            await Task.Delay(20, timeout.Token);
     }
 
     async Task<long> GrantAsync() =>

@@ -10,6 +10,7 @@ namespace Store.Server.Tests;
 /// Tests snapshots that have intact pages and a correct hash, but contain a row that neither etcd nor the store would
 /// write.
 /// </summary>
+[Tier2]
 public sealed class MalformedSnapshotTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("snapshot-").FullName;
@@ -58,7 +59,7 @@ public sealed class MalformedSnapshotTests : IDisposable
     {
         string[] arguments = ["snapshot", .. command, Snapshot];
         var token = TestContext.Current.CancellationToken;
-        var (code, output, error) = await StoreUnderTest.RunAsync(StoreUnderTest.Executable, arguments, "", token);
+        var (code, output, error) = await Commands.RunAsync(Binaries.Store, arguments, "", token);
         return (code, output, error);
     }
 

@@ -1,9 +1,9 @@
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
 
 /// <summary>Runs the program in a minimal environment, such as a rescue system, and with unwritable output.</summary>
+[Tier2]
 public sealed class MinimalEnvironmentTests : IDisposable
 {
     readonly string root = Directory.CreateTempSubdirectory("store-chroot-").FullName;
@@ -14,15 +14,15 @@ public sealed class MinimalEnvironmentTests : IDisposable
     /// Whether the executable is the native build. The .NET runtime requires /proc, so only the native build can run
     /// without it.
     /// </summary>
-    static bool IsNative => !File.Exists(StoreUnderTest.Executable + ".dll");
+    static bool IsNative => !File.Exists(Binaries.Store + ".dll");
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_snapshot_is_restored_and_served_in_a_chroot(bool withProc)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "chroot requires root");
-        Assert.SkipUnless(withProc || IsNative, "running without /proc requires the native build");
+        Prerequisite.RequireRoot("chroot");
+        Assert.True(withProc || IsNative, "Running without /proc requires STORE_BIN to be the native executable.");
         await SaveSnapshotAsync(Path.Combine(root, "snapshot.db"));
         var (client, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
         var member = $"--data-dir=/data --initial-cluster=default={peer} --initial-advertise-peer-urls={peer}";
@@ -52,8 +52,8 @@ public sealed class MinimalEnvironmentTests : IDisposable
     [InlineData("inspect --data-dir=''", 1)]
     public async Task A_failure_prints_one_line_and_sets_the_exit_code(string command, int expected)
     {
-        string[] arguments = ["-c", $"{StoreUnderTest.Executable} {command}"];
-        var (code, _, error) = await StoreUnderTest.RunAsync("sh", arguments, null, Token);
+        string[] arguments = ["-c", $"{Binaries.Store} {command}"];
+        var (code, _, error) = await Commands.RunAsync("sh", arguments, null, Token);
 
         Assert.StartsWith("store", Assert.Single(error.TrimEnd().Split('\n')), StringComparison.Ordinal);
         Assert.Equal(expected, code);
@@ -63,8 +63,8 @@ public sealed class MinimalEnvironmentTests : IDisposable
 
     static async Task SaveSnapshotAsync(string file)
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(store.ClientUrl);
         var maintenance = new Protocol.Etcdserverpb.Maintenance.MaintenanceClient(channel);
         using var call = maintenance.Snapshot(new(), cancellationToken: Token);
         await using var snapshot = File.Create(file);
@@ -85,12 +85,12 @@ public sealed class MinimalEnvironmentTests : IDisposable
         var setup = $$"""
             bind() { [ ! -e "$1" ] || { mkdir -p "{{root}}$2" && mount --bind -o ro "$1" "{{root}}$2"; }; }
             for directory in /lib /lib64 /usr/lib; do bind $directory $directory; done
-            bind {{Path.GetDirectoryName(StoreUnderTest.Executable)}} /app
+            bind {{Path.GetDirectoryName(Binaries.Store)}} /app
             {{(IsNative ? "" : $"bind {runtime} /dotnet")}}
             {{(withProc ? $"mkdir {root}/proc; mount -t proc none {root}/proc" : "")}}
             store="env -i DOTNET_ROOT=/dotnet $(command -v chroot) {{root}} /app/store"
             """;
         string[] arguments = ["120", "unshare", "--mount", "sh", "-ec", $"{setup}\n{script}"];
-        return StoreUnderTest.RunAsync("timeout", arguments, null, Token);
+        return Commands.RunAsync("timeout", arguments, null, Token);
     }
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -12,8 +11,8 @@ public class ProcessTests
     [Fact]
     public async Task SIGTERM_stops_the_process_with_exit_code_zero()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
-        Assert.Equal(0, await store.StopAsync(Token));
+        await using var store = await MemberProcess.StartSingleAsync();
+        Assert.Equal(0, await store.StopAsync());
     }
 
     [Fact]
@@ -23,8 +22,8 @@ public class ProcessTests
         other.Start();
         var port = ((IPEndPoint)other.LocalEndpoint).Port;
         var url = $"http://127.0.0.1:{port}";
-        var (code, _, error) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
             [$"--listen-client-urls={url}", $"--advertise-client-urls={url}", "--log-level=error"],
             null,
             Token
@@ -42,7 +41,7 @@ public class ProcessTests
     [Fact]
     public async Task An_unknown_flag_causes_a_one_line_error_with_a_suggestion()
     {
-        var (code, _, error) = await StoreUnderTest.RunAsync(StoreUnderTest.Executable, ["--nmae=x"], null, Token);
+        var (code, _, error) = await Commands.RunAsync(Binaries.Store, ["--nmae=x"], null, Token);
         Assert.Equal(2, code);
         Assert.Matches(@"\Astore: .*--nmae\b.*--name\b.*\n\z", error);
     }
@@ -56,12 +55,7 @@ public class ProcessTests
     [InlineData("/usr/local/bin/etcd")]
     public async Task Commands_written_for_the_etcd_image_run_on_the_store_image(string program)
     {
-        var (code, output, _) = await StoreUnderTest.RunAsync(
-            StoreUnderTest.Executable,
-            [program, "--version"],
-            null,
-            Token
-        );
+        var (code, output, _) = await Commands.RunAsync(Binaries.Store, [program, "--version"], null, Token);
         Assert.Equal(0, code);
         Assert.StartsWith("etcd Version: 3.7.", output, StringComparison.Ordinal);
     }
@@ -69,7 +63,7 @@ public class ProcessTests
     [Fact]
     public async Task The_version_is_printed_to_standard_output()
     {
-        var (code, output, _) = await StoreUnderTest.RunAsync(StoreUnderTest.Executable, ["--version"], null, Token);
+        var (code, output, _) = await Commands.RunAsync(Binaries.Store, ["--version"], null, Token);
         Assert.Equal(0, code);
         Assert.StartsWith("etcd Version: 3.7.", output, StringComparison.Ordinal);
         // Inventory tools also parse these lines.
@@ -83,9 +77,9 @@ public class ProcessTests
     public async Task Health_version_and_metrics_are_served_over_HTTP1_on_the_client_port_and_the_metrics_port()
     {
         var metricsUrl = $"http://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(Token, "--listen-metrics-urls=" + metricsUrl);
+        await using var store = await MemberProcess.StartSingleAsync("--listen-metrics-urls=" + metricsUrl);
         using var http = new HttpClient();
-        foreach (var url in new[] { store.Url, metricsUrl })
+        foreach (var url in new[] { store.ClientUrl, metricsUrl })
         {
             Assert.Equal("""{"health":"true","reason":""}""", await http.GetStringAsync(url + "/health", Token));
             Assert.Equal(

@@ -14,7 +14,7 @@ public class RangeStreamTests
     [Fact]
     public async Task Chunks_merge_into_the_unary_response_and_only_the_last_chunk_has_a_header()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var channel = Open(store);
         var kv = new KV.KVClient(channel);
         await FillAsync(kv, keys: 500, valueBytes: 20_000);
@@ -42,7 +42,7 @@ public class RangeStreamTests
     [Fact]
     public async Task Invalid_and_unsupported_requests_fail_with_the_error_texts_of_etcd()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token);
+        await using var store = await MemberProcess.StartSingleAsync();
         using var channel = Open(store);
         var kv = new KV.KVClient(channel);
         async Task<Status> FailAsync(RangeRequest request) =>
@@ -88,8 +88,8 @@ public class RangeStreamTests
         }
     }
 
-    static GrpcChannel Open(StoreUnderTest store) =>
-        GrpcChannel.ForAddress(store.Url, new() { MaxReceiveMessageSize = null });
+    static GrpcChannel Open(MemberProcess store) =>
+        GrpcChannel.ForAddress(store.ClientUrl, new() { MaxReceiveMessageSize = null });
 
     static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
 }

@@ -1,16 +1,16 @@
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
 
 /// <summary>Installs the native executable as kubespray installs etcd: by copying one file.</summary>
+[Tier2]
 public sealed class SingleFileTests : IDisposable
 {
     const string InMemory = "/memfd:librocksdb.so";
 
     readonly string directory = Directory.CreateTempSubdirectory("store-alone-").FullName;
 
-    static string Library => Path.Combine(Path.GetDirectoryName(StoreUnderTest.Executable)!, "librocksdb.so");
+    static string Library => Path.Combine(Path.GetDirectoryName(Binaries.Store)!, "librocksdb.so");
 
     string Copy => Path.Combine(directory, "librocksdb.so");
 
@@ -83,9 +83,9 @@ public sealed class SingleFileTests : IDisposable
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
     static void RequireNative() =>
-        Assert.SkipWhen(File.Exists(StoreUnderTest.Executable + ".dll"), "requires the native build");
+        Assert.False(File.Exists(Binaries.Store + ".dll"), "STORE_BIN must be the native executable.");
 
-    static void RequireRoot() => Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting requires root");
+    static void RequireRoot() => Prerequisite.RequireRoot("Mounting a file system");
 
     /// <summary>Returns the file from which a member has mapped RocksDB.</summary>
     async Task<string> LibraryOfMemberAsync(string? mounts = null)
@@ -102,7 +102,7 @@ public sealed class SingleFileTests : IDisposable
     Task<(int ExitCode, string Output, string Error)> RunMemberAsync(string? mounts)
     {
         RequireNative();
-        File.Copy(StoreUnderTest.Executable, Path.Combine(directory, "etcd"), overwrite: true);
+        File.Copy(Binaries.Store, Path.Combine(directory, "etcd"), overwrite: true);
         var (client, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
         var script = $$"""
             cd {{directory}}
@@ -117,7 +117,7 @@ public sealed class SingleFileTests : IDisposable
             kill $!; wait $!
             """;
         string[] isolation = mounts is null ? [] : ["unshare", "--pid", "--kill-child", "--mount-proc"];
-        return StoreUnderTest.RunAsync(
+        return Commands.RunAsync(
             "timeout",
             ["--signal=KILL", "120", .. isolation, "sh", "-ec", script],
             null,

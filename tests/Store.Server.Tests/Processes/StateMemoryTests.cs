@@ -10,6 +10,7 @@ namespace Store.Server.Tests;
 /// Tests the memory limit of the state. The tests write and delete long keys, so that the history reaches the 12 MiB
 /// limit within a few requests.
 /// </summary>
+[Tier2]
 public sealed class StateMemoryTests
 {
     const string Budget = "--memory-budget=256MiB";
@@ -21,17 +22,16 @@ public sealed class StateMemoryTests
     [Fact]
     public async Task With_auto_compaction_history_is_compacted_early_to_free_memory_for_writes()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, Budget, "--auto-compaction-retention=1h");
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync(Budget, "--auto-compaction-retention=1h");
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
         deadline.CancelAfter(TimeSpan.FromMinutes(1));
         // These long keys fill the memory thousands of times faster than ordinary revisions, so a write may be rejected
         // and need a retry.
         for (var key = 0; key < 2 * KeysToFillMemory; key++)
-            while (!await TryChurnAsync(new(channel), key))
-                await Task.Delay(20, deadline.Token);
-        await store.StopAsync(Token);
-        Assert.Single(store.Output.Split('\n'), line =>
+            await Wait.UntilAsync(() => TryChurnAsync(new(channel), key));
+        await store.StopAsync();
+        Assert.Single(store.Log().Split('\n'), line =>
             line.Contains("removing history early", StringComparison.Ordinal)
         );
     }
@@ -39,8 +39,8 @@ public sealed class StateMemoryTests
     [Fact]
     public async Task Without_auto_compaction_history_is_retained_and_the_status_reports_full_memory()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, Budget);
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync(Budget);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var maintenance = new Maintenance.MaintenanceClient(channel);
         Assert.False((await maintenance.StatusAsync(new(), cancellationToken: Token)).IsMemoryFull);
         for (var key = 0; await TryChurnAsync(new(channel), key); key++)

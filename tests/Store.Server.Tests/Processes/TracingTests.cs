@@ -1,7 +1,6 @@
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -24,8 +23,7 @@ public class TracingTests
         await using var collector = await StartCollectorAsync(address, received);
         var traceId = Guid.NewGuid().ToString("N");
         await using (
-            var store = await StoreUnderTest.StartAsync(
-                Token,
+            var store = await MemberProcess.StartSingleAsync(
                 "--experimental-enable-distributed-tracing",
                 $"--experimental-distributed-tracing-address={address}",
                 "--distributed-tracing-service-name=orders-db",
@@ -33,7 +31,7 @@ public class TracingTests
             )
         )
         {
-            using var channel = GrpcChannel.ForAddress(store.Url);
+            using var channel = GrpcChannel.ForAddress(store.ClientUrl);
             var kv = new KV.KVClient(channel);
             // Only this call has a sampled parent trace. Without a sampling rate, no other call is traced.
             await kv.PutAsync(
@@ -42,7 +40,7 @@ public class TracingTests
                 cancellationToken: Token
             );
             await kv.RangeAsync(new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") }, cancellationToken: Token);
-            Assert.Equal(0, await store.StopAsync(Token));
+            Assert.Equal(0, await store.StopAsync());
         }
 
         var sent = received.ToArray();

@@ -59,9 +59,12 @@ public sealed class BusyLoopTests
         var time = new FakeTimeProvider();
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), time);
         var loop = member.Loop;
-        await UntilAsync(() => loop.Status.Applied == loop.Status.LastIndex, "the initial entries are applied");
+        await Wait.UntilAsync(
+            () => loop.Status.Applied == loop.Status.LastIndex,
+            description: "the initial entries are applied"
+        );
         time.Advance(2 * member.Options.HeartbeatInterval);
-        await UntilAsync(() => loop.HasLeader, "the member is the leader");
+        await Wait.UntilAsync(() => loop.HasLeader, description: "the member is the leader");
         // Two values of this size fill one compaction batch, regardless of the speed of the machine.
         var value = ByteString.CopyFrom(new byte[128 << 10]);
         for (var n = 0; n < KeysPerTransaction; n++)
@@ -109,9 +112,9 @@ public sealed class BusyLoopTests
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0, 1]), time);
         var (self, leader) = (member.Identity.MemberId, InitialMembership.FromOptions(cluster.Options(1, [0, 1])).Self);
         var (term, last) = (new Term(2), member.Loop.Status.LastIndex);
-        await UntilAsync(() => member.Loop.Status.Applied == last, "the initial entries are applied");
+        await Wait.UntilAsync(() => member.Loop.Status.Applied == last, description: "the initial entries are applied");
         member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), last, [])]);
-        await UntilAsync(() => member.Loop.Status.Leader == leader, "the member follows the leader");
+        await Wait.UntilAsync(() => member.Loop.Status.Leader == leader, description: "the member follows the leader");
         var responses = new Pipe();
         using var connection = new PeerConnection(
             member.Network,
@@ -127,7 +130,7 @@ public sealed class BusyLoopTests
         member.Engine.Writing = () => time.Advance(3 * member.Options.HeartbeatInterval);
         Entry entry = new(term, last.Next, EntryKind.Normal, default);
         member.Loop.Receive([new Message.AppendEntries(leader, self, term, last, new(1), entry.Index, [entry])]);
-        await UntilAsync(() => member.Loop.Status.Applied == entry.Index, "the entry is applied");
+        await Wait.UntilAsync(() => member.Loop.Status.Applied == entry.Index, description: "the entry is applied");
 
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         timeout.CancelAfter(WaitTimeout);

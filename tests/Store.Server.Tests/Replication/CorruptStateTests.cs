@@ -10,6 +10,7 @@ namespace Store.Server.Tests;
 /// Corrupts the files of a running member. Regardless of which component detects the corruption, the member must
 /// recover without exiting.
 /// </summary>
+[Tier2]
 public sealed class CorruptStateTests
 {
     const int Values = 20;
@@ -52,7 +53,11 @@ public sealed class CorruptStateTests
             await TriggerDetectionAsync(node, detector);
             await Task.Delay(50, Cancellation);
         }
-        await UntilAsync(() => cluster.Running.All(IsHealthy) && IsReplaced(corrupt), "all members are healthy", 60);
+        await Wait.UntilAsync(
+            () => cluster.Running.All(IsHealthy) && IsReplaced(corrupt),
+            TimeSpan.FromSeconds(60),
+            "all members are healthy"
+        );
 
         Assert.Equal(StoreError.None, (await PutAsync(node, "after", "v")).Error);
         Assert.Equal(StoreError.None, node.Loop.View.HashKv(default).Error);
@@ -71,12 +76,12 @@ public sealed class CorruptStateTests
             FlipBit(Largest(cluster, 0, name), offset: 12);
         var segment = FlipBit(Largest(cluster, 0, "*.wal"), offset: 1_100);
 
-        await UntilAsync(() => !File.Exists(segment), "the corrupt segment is deleted");
+        await Wait.UntilAsync(() => !File.Exists(segment), description: "the corrupt segment is deleted");
         // The scrubber run that detected the corrupt segment may have checked the other files before they were
         // corrupted. Wait for the next run. Fill the first block beforehand, because appending to it would repair it.
         await PutAsync(cluster[0], "filler", new string('v', 4096));
         var second = FlipBit(Largest(cluster, 0, "*.wal"), offset: 20);
-        await UntilAsync(() => !File.Exists(second), "the next scrub has finished");
+        await Wait.UntilAsync(() => !File.Exists(second), description: "the next scrub has finished");
         await cluster.StopAsync(0);
         await cluster.StartAsync(0);
 
@@ -93,7 +98,7 @@ public sealed class CorruptStateTests
     {
         for (var i = 0; i < Values; i++)
             await PutAsync(leader, $"k{i}", string.Concat(Enumerable.Range(0, 100).Select(_ => Guid.NewGuid())));
-        await UntilAsync(() => Count(target) == Values, "the member has all values");
+        await Wait.UntilAsync(() => Count(target) == Values, description: "the member has all values");
         target.Defragment();
     }
 

@@ -111,8 +111,7 @@ public sealed class EngineFlusherTests : IDisposable
 
     async Task WaitUntilSavedAsync()
     {
-        while (flusher.DeletableUpTo() is not null && failure is null)
-            await Task.Delay(1, TestContext.Current.CancellationToken);
+        await Wait.UntilAsync(() => flusher.DeletableUpTo() is null || failure is not null);
     }
 
     void Delete()

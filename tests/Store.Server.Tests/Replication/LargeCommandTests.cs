@@ -1,12 +1,12 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Store.Server.Tests;
 
 /// <summary>Tests commands that are applied in slices, on a real member.</summary>
+[Tier2]
 public sealed class LargeCommandTests
 {
     const int Keys = 30_000,

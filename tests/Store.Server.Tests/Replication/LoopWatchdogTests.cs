@@ -58,7 +58,7 @@ public sealed class LoopWatchdogTests
         });
         try
         {
-            await UntilAsync(() => blocked.Task.IsCompleted, "the loop is blocked");
+            await Wait.UntilAsync(() => blocked.Task.IsCompleted, description: "the loop is blocked");
             time.Advance(2 * member.Options.RequestTimeout);
             Assert.Equal(503, await LivezAsync());
         }

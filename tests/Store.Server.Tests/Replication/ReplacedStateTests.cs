@@ -18,7 +18,10 @@ public sealed class ReplacedStateTests
         await PutAsync(cluster[follower], "k", "second");
         var old = await GetViewBeforeSnapshotAsync(cluster, leader, follower);
         var directory = Path.Combine(cluster.Options(follower, []).DataDirectory, "member", "state", "engine-00000001");
-        await UntilAsync(() => !Directory.Exists(directory), "the replaced engine is closed and deleted");
+        await Wait.UntilAsync(
+            () => !Directory.Exists(directory),
+            description: "the replaced engine is closed and deleted"
+        );
 
         var range = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = first.Value };
         Assert.Equal("first", ValueOf(Assert.Single(old.Range(range).KeyValues)));
@@ -39,8 +42,8 @@ public sealed class ReplacedStateTests
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         var old = new WeakReference((await GetViewBeforeSnapshotAsync(cluster, leader, follower)).Events);
-        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the snapshot is installed");
-        await UntilAsync(IsCollected, "the old state is garbage collected", seconds: 2);
+        await Wait.UntilAsync(() => Count(cluster[follower]) == 1_500, description: "the snapshot is installed");
+        await Wait.UntilAsync(IsCollected, TimeSpan.FromSeconds(2), "the old state is garbage collected");
 
         bool IsCollected()
         {

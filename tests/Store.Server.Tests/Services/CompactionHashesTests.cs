@@ -3,7 +3,6 @@ using Store.Api.Maintenance;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 using Xunit;
 
 namespace Store.Server.Tests;

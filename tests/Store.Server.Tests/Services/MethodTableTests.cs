@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;
 using Xunit;
@@ -13,6 +12,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Calls every method in the method table on every kind of listener that serves it.</summary>
+[Tier2]
 public sealed class MethodTableTests : IDisposable
 {
     const string Anonymous = "etcdserver: user name is empty";
@@ -76,7 +76,7 @@ public sealed class MethodTableTests : IDisposable
             var request = Sample(row.Descriptor.InputType);
             Check(row, row.Path, await CallAsync(store.Channel, row, request, Token));
             foreach (var route in row.Routes)
-                Check(row, route, await PostAsync(httpUrl ?? store.Process.Url, route, request, Token));
+                Check(row, route, await PostAsync(httpUrl ?? store.Process.ClientUrl, route, request, Token));
         }
         Assert.Empty(wrong);
 
@@ -97,11 +97,12 @@ public sealed class MethodTableTests : IDisposable
     {
         var (flags, httpUrl) = ListenerFlags(separateHttpPort);
         var path = Path.Combine(directory, "audit.log");
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. flags, "--bcrypt-cost=4", $"--audit-log-path={path}"]
-        );
-        using var channel = GrpcChannel.ForAddress(store.Url);
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. flags,
+            "--bcrypt-cost=4",
+            $"--audit-log-path={path}",
+        ]);
+        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var expected = new List<string>();
         // Some calls block, such as a second Lock. They are audited when they are canceled.
         using var blocked = new CancellationTokenSource(TimeSpan.FromSeconds(10));
@@ -110,13 +111,15 @@ public sealed class MethodTableTests : IDisposable
         {
             var empty = row.Parser.ParseFrom(ByteString.Empty);
             calls.Add(CallAsync(channel, row, empty, blocked.Token));
-            calls.AddRange(row.Routes.Select(route => PostAsync(httpUrl ?? store.Url, route, empty, blocked.Token)));
+            calls.AddRange(
+                row.Routes.Select(route => PostAsync(httpUrl ?? store.ClientUrl, route, empty, blocked.Token))
+            );
             if (row.Audit != AuditPolicy.None)
                 expected.AddRange(row.Routes.Select(_ => $"gateway {row.Path}").Append($"HTTP/2 {row.Path}"));
         }
         await Task.WhenAll(calls)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        await store.StopAsync(Token);
+        await store.StopAsync();
 
         var audited = (await File.ReadAllLinesAsync(path, Token))
             .Select(line => JsonDocument.Parse(line).RootElement)

@@ -1,4 +1,3 @@
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -52,9 +51,7 @@ sealed class LinkedSite : IAsyncDisposable
     }
 
     public Task UntilStatusAsync(string text) =>
-        Sites.UntilAsync(async () =>
-            (await TryAsync("standby status")).Output.Contains(text, StringComparison.Ordinal)
-        );
+        Wait.UntilAsync(async () => (await TryAsync("standby status")).Output.Contains(text, StringComparison.Ordinal));
 
     public async ValueTask DisposeAsync()
     {

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Xunit;
@@ -86,14 +85,6 @@ sealed record Sites(TenantCluster A, TenantCluster B) : IAsyncDisposable
         var failure = await Assert.ThrowsAsync<RpcException>(call);
         Assert.True(code == failure.StatusCode, $"{failure.Status}");
         return failure.Status.Detail;
-    }
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        timeout.CancelAfter(TimeSpan.FromMinutes(2));
-        while (!await condition())
-            await Task.Delay(20, timeout.Token);
     }
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Replication;
 using Xunit;
 using static Store.Server.Tests.Sites;
@@ -10,6 +9,7 @@ using static Store.Server.Tests.Sites;
 namespace Store.Server.Tests;
 
 /// <summary>Runs <c>store standby</c> against two real clusters.</summary>
+[Tier2]
 public sealed class StandbyCommandTests
 {
     const string Secret = """{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"data":{"pin":"MTIzNA=="}}""";
@@ -149,7 +149,7 @@ public sealed class StandbyCommandTests
         var acknowledged = new ConcurrentQueue<Write>();
         var writers = Task.WhenAll(WriteAsync(a.Cluster.Root, ""), WriteAsync(shop, "shop"));
         var standby = await b.Cluster.ConnectAsync("shop");
-        await UntilAsync(async () => (await ListAsync(standby)).Count >= 50);
+        await Wait.UntilAsync(async () => (await ListAsync(standby)).Count >= 50);
         a.Link.Partition();
         b.Link.Partition();
         var output = await b.RunAsync("standby promote --force");

@@ -1,7 +1,6 @@
 using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Xunit;
@@ -10,6 +9,7 @@ using static Store.Server.Tests.Sites;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class StandbyTests
 {
     [Fact]
@@ -37,7 +37,7 @@ public sealed class StandbyTests
             (await standby.Maintenance.HashKVAsync(new(), Options)).Hash
         );
         Assert.Equal("b", Assert.Single(await ListAsync(await sites.B.ConnectAsync("late"))).Key.ToStringUtf8());
-        await UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await standby.Tenants.GetAsync(new() { Name = "shop" }, Options)).Tenant.Leases == 0
         );
         Assert.Contains("standby", await RejectedAsync(StatusCode.Unavailable, () => standby.PutAsync("a")));
@@ -190,7 +190,7 @@ public sealed class StandbyTests
         {
             await new KV.KVClient(primary[0].Channel).PutAsync(new() { Key = key, Lease = 1 }, Options);
             var replicated = (await links.UntilFollowingAsync(2, Token)).Cluster.Progress.SyncedTimeMs;
-            await UntilAsync(async () =>
+            await Wait.UntilAsync(async () =>
             {
                 await renewals.RequestStream.WriteAsync(new() { ID = 1 }, Token);
                 await renewals.ResponseStream.MoveNext(Token);
@@ -199,7 +199,7 @@ public sealed class StandbyTests
         }
 
         Assert.Equal(2, (await links.SwitchOverAsync("", Token)).Epochs[^1].StartRevision);
-        await UntilAsync(async () => (await kv.RangeAsync(new() { Key = key }, Options)).Count == 0);
+        await Wait.UntilAsync(async () => (await kv.RangeAsync(new() { Key = key }, Options)).Count == 0);
         standby[0].Kill();
         standby[0].Start();
         await standby.WaitUntilReadyAsync(Token);

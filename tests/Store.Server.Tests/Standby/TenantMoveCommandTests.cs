@@ -3,6 +3,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Runs <c>store tenant move</c> against two real clusters.</summary>
+[Tier2]
 public sealed class TenantMoveCommandTests
 {
     [Fact]

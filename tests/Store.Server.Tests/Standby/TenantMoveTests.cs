@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Xunit;
@@ -8,6 +7,7 @@ using static Store.Server.Tests.Sites;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class TenantMoveTests
 {
     [Theory]
@@ -83,7 +83,7 @@ public sealed class TenantMoveTests
         sites.A.Members[0].Pause();
         await sites.LinksOfB.PromoteAsync(new() { Tenant = "shop" }, Options);
         await sites.LinksOfB.CancelAsync(new() { Tenant = "shop", Remove = true }, Options);
-        await UntilAsync(async () => (await sites.B.Root.Tenants.ListAsync(new(), Options)).Tenants.Count == 0);
+        await Wait.UntilAsync(async () => (await sites.B.Root.Tenants.ListAsync(new(), Options)).Tenants.Count == 0);
         sites.A.Members[0].Resume();
 
         await sites.FollowAsync(await shop.PutAsync("c"), "shop");

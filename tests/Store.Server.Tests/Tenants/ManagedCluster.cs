@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using LocalCluster;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,12 +1,12 @@
 using System.Text.RegularExpressions;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Tenants;
 using Xunit;
 
 namespace Store.Server.Tests;
 
 /// <summary>Runs <c>store tenant</c> against a real member.</summary>
+[Tier2]
 public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassFixture<ManagedCluster>
 {
     static CallOptions Options => new(cancellationToken: TestContext.Current.CancellationToken);

@@ -1,12 +1,12 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Xunit;
 
 namespace Store.Server.Tests;
 
+[Tier2]
 public sealed class TenantDeletionTests
 {
     const int Keys = 20_000;
@@ -63,20 +63,11 @@ public sealed class TenantDeletionTests
         }
     }
 
-    static async Task WaitUntilGoneAsync(UserClient root, string name)
-    {
-        for (var until = DateTime.UtcNow.AddMinutes(3); DateTime.UtcNow < until; await Task.Delay(20, Token))
-        {
-            try
-            {
-                await root.Tenants.GetAsync(new() { Name = name }, Options);
-            }
-            catch (RpcException failure) when (failure.StatusCode is StatusCode.NotFound or StatusCode.Unavailable)
-            {
-                if (failure.StatusCode == StatusCode.NotFound)
-                    return;
-            }
-        }
-        Assert.Fail($"tenant {name} was not deleted");
-    }
+    static Task<Exception?> WaitUntilGoneAsync(UserClient root, string name) =>
+        Wait.ForAsync(
+            () =>
+                Record.ExceptionAsync(async () => await root.Tenants.GetAsync(new() { Name = name }, Options)).AsTask(),
+            failure => failure is RpcException { StatusCode: StatusCode.NotFound },
+            TimeSpan.FromMinutes(3)
+        );
 }

@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
@@ -14,6 +13,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the endpoints of tenants on a member whose own listener requires client certificates.</summary>
+[Tier2]
 public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
     : IClassFixture<TenantEndpointTests.Fixture>,
         IDisposable

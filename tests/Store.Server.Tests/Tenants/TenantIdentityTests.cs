@@ -1,6 +1,5 @@
 using System.Net;
 using Google.Protobuf;
-using LocalCluster;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -2,7 +2,6 @@ using System.Collections;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
@@ -19,6 +18,7 @@ namespace Store.Server.Tests;
 /// victims' prefixes and even their stored lease IDs. No response may contain a victim's data or change when the
 /// victims write, and the victims' state must stay the same.
 /// </summary>
+[Tier2]
 public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
     : IClassFixture<TenantIsolationTests.Fixture>
 {
@@ -279,8 +279,9 @@ public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
                 );
             }
             await Cluster.Root.Tenants.DeleteAsync(new() { Name = "deleted" }, cancellationToken: Token);
-            while ((await Cluster.Root.Tenants.ListAsync(new(), cancellationToken: Token)).Tenants.Count > 4)
-                await Task.Delay(20, Token);
+            await Wait.UntilAsync(async () =>
+                (await Cluster.Root.Tenants.ListAsync(new(), cancellationToken: Token)).Tenants.Count <= 4
+            );
         }
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();

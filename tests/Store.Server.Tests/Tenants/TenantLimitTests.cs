@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Xunit;
@@ -12,6 +11,7 @@ using WatchCall = Grpc.Core.AsyncDuplexStreamingCall<
 namespace Store.Server.Tests;
 
 /// <summary>Tests the limits that each member enforces, on a member that runs two requests per client.</summary>
+[Tier2]
 public sealed class TenantLimitTests(TenantLimitTests.Fixture fixture) : IClassFixture<TenantLimitTests.Fixture>
 {
     readonly TenantCluster cluster = fixture.Cluster;
@@ -36,7 +36,7 @@ public sealed class TenantLimitTests(TenantLimitTests.Fixture fixture) : IClassF
         Assert.True(await CreateAsync(b));
         Assert.False(await CreateAsync(a));
         b.Dispose();
-        await UntilAsync(() => CreateAsync(a));
+        await Wait.UntilAsync(() => CreateAsync(a));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class TenantLimitTests(TenantLimitTests.Fixture fixture) : IClassF
         Assert.Equal(StatusCode.ResourceExhausted, await CodeAsync(second.GetAsync("k")));
         Assert.Equal(StatusCode.OK, await CodeAsync(first.GetAsync("k")));
         first.Dispose();
-        await UntilAsync(async () => await CodeAsync(second.GetAsync("k")) == StatusCode.OK);
+        await Wait.UntilAsync(async () => await CodeAsync(second.GetAsync("k")) == StatusCode.OK);
     }
 
     [Fact]
@@ -112,14 +112,6 @@ public sealed class TenantLimitTests(TenantLimitTests.Fixture fixture) : IClassF
         await Record.ExceptionAsync(() => call) is { } error
             ? Assert.IsType<RpcException>(error).StatusCode
             : StatusCode.OK;
-
-    static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Canceled);
-        timeout.CancelAfter(TimeSpan.FromSeconds(30));
-        while (!await condition())
-            await Task.Delay(50, timeout.Token);
-    }
 
     public sealed class Fixture : IAsyncLifetime
     {

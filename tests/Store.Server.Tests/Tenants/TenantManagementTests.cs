@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
-using LocalCluster;
 using Store.Protocol.Tenants;
 using Xunit;
 
@@ -159,9 +158,12 @@ public sealed class TenantManagementTests(ManagedCluster fixture) : IClassFixtur
         Assert.Equal(created.Tenant, await GetAsync("secret"));
         var listed = (await Tenants.ListAsync(new(), Options)).Tenants.Single(tenant => tenant.Name == "secret");
         Assert.Equal(new() { ServerNames = { "secret.example" } }, listed.Endpoint);
-        string? line;
-        while ((line = File.ReadLines(fixture.Files["audit.log"]).FirstOrDefault(IsCreation)) is null)
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+        var line = (
+            await Wait.ForAsync(
+                () => Task.FromResult(File.ReadLines(fixture.Files["audit.log"]).FirstOrDefault(IsCreation)),
+                found => found is not null
+            )
+        )!;
         var audited = System.Text.Json.Nodes.JsonNode.Parse(line)!;
         Assert.Equal("audited", (string?)audited["users"]![0]);
         Assert.DoesNotContain(endpoint.KeyPem.ToBase64()[..30], line, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using System.Net;
-using LocalCluster;
 using Store.Net.Certificates;
 using Xunit;
 

@@ -5,7 +5,6 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using LocalCluster;
 using Store.Net.Certificates;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -35,18 +34,18 @@ public sealed class TlsClientTests : IDisposable
     public async Task ALPN_selects_the_HTTP_version_on_the_client_port_and_on_the_metrics_port(string version)
     {
         var metricsUrl = $"https://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--listen-metrics-urls=" + metricsUrl]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--listen-metrics-urls=" + metricsUrl,
+        ]);
         using var http = Http(null, Version.Parse(version));
-        foreach (var url in new[] { store.Url, metricsUrl })
+        foreach (var url in new[] { store.ClientUrl, metricsUrl })
         {
             using var response = await http.GetAsync(url + "/health", Token);
             Assert.Equal((HttpStatusCode.OK, Version.Parse(version)), (response.StatusCode, response.Version));
         }
 
-        Assert.Contains("serving client traffic securely", store.Output, StringComparison.Ordinal);
+        Assert.Contains("serving client traffic securely", store.Log(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -59,10 +58,10 @@ public sealed class TlsClientTests : IDisposable
             $"https://127.0.0.1:{port}",
             $"http://127.0.0.1:{(samePort ? port : Ports.Allocate())}"
         );
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), $"--listen-client-urls={secured},{plaintext}"]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            $"--listen-client-urls={secured},{plaintext}",
+        ]);
         using var writing = GrpcChannel.ForAddress(plaintext);
         await new KV.KVClient(writing).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFromUtf8("v") },
@@ -99,10 +98,10 @@ public sealed class TlsClientTests : IDisposable
     public async Task Health_and_metrics_are_served_in_plaintext_on_a_separate_port_when_clients_require_mTLS()
     {
         var metricsUrl = $"http://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. MutualTlsFlags, "--listen-metrics-urls=" + metricsUrl]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. MutualTlsFlags,
+            "--listen-metrics-urls=" + metricsUrl,
+        ]);
         using var http = new HttpClient();
         Assert.Equal("""{"health":"true","reason":""}""", await http.GetStringAsync(metricsUrl + "/health", Token));
         foreach (var path in new[] { "/livez", "/readyz", "/readyz?verbose" })
@@ -132,11 +131,11 @@ public sealed class TlsClientTests : IDisposable
     public async Task The_gateway_serves_clients_that_authenticate_with_mTLS(string version)
     {
         using var known = ca.Sign("known");
-        await using var store = await StoreUnderTest.StartAsync(Token, MutualTlsFlags);
+        await using var store = await MemberProcess.StartSingleAsync(MutualTlsFlags);
         using var http = Http(known, Version.Parse(version));
         async Task<string> PostAsync(string path, string body)
         {
-            using var response = await http.PostAsync(store.Url + path, new StringContent(body), Token);
+            using var response = await http.PostAsync(store.ClientUrl + path, new StringContent(body), Token);
             return await response.Content.ReadAsStringAsync(Token);
         }
 
@@ -155,13 +154,17 @@ public sealed class TlsClientTests : IDisposable
     [Fact]
     public async Task A_plaintext_client_is_rejected_on_a_TLS_port()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
+        await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
         using var http = new HttpClient();
         await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
-            http.GetAsync(store.Url.Replace("https", "http", StringComparison.Ordinal) + "/health", Token)
+            http.GetAsync(store.ClientUrl.Replace("https", "http", StringComparison.Ordinal) + "/health", Token)
         );
         using var secured = Http(null);
-        Assert.Contains("true", await secured.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
+        Assert.Contains(
+            "true",
+            await secured.GetStringAsync(store.ClientUrl + "/health", Token),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -170,7 +173,7 @@ public sealed class TlsClientTests : IDisposable
         using var known = ca.Sign("known");
         using var expired = ca.Sign("late", TimeSpan.FromHours(-1));
         using var unknown = untrustedCA.Sign("unknown");
-        await using var store = await StoreUnderTest.StartAsync(Token, MutualTlsFlags);
+        await using var store = await MemberProcess.StartSingleAsync(MutualTlsFlags);
 
         Assert.Contains("true", await HealthAsync(store, known), StringComparison.Ordinal);
         await AssertRejectedAsync(
@@ -187,10 +190,10 @@ public sealed class TlsClientTests : IDisposable
     {
         using var allowed = ca.Sign("allowed", null, "app.example.com");
         using var other = ca.Sign("other", null, "web.example.com");
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. MutualTlsFlags, "--client-cert-allowed-hostname=x.example.com,app.example.com"]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. MutualTlsFlags,
+            "--client-cert-allowed-hostname=x.example.com,app.example.com",
+        ]);
 
         Assert.Contains("true", await HealthAsync(store, allowed), StringComparison.Ordinal);
         await AssertRejectedAsync(store, other, "any host in --client-cert-allowed-hostname");
@@ -199,11 +202,15 @@ public sealed class TlsClientTests : IDisposable
     [Fact]
     public async Task A_stalled_handshake_times_out_and_does_not_block_other_clients()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
+        await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
         using var silent = new TcpClient();
         await silent.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
         using var http = Http(null);
-        Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
+        Assert.Contains(
+            "true",
+            await http.GetStringAsync(store.ClientUrl + "/health", Token),
+            StringComparison.Ordinal
+        );
 
         Assert.Equal(
             0,
@@ -213,20 +220,17 @@ public sealed class TlsClientTests : IDisposable
                 .AsTask()
                 .WaitAsync(2 * TlsOptions.HandshakeTimeout, Token)
         );
-        await Until(() => store.Output.Contains("handshake timed out", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => store.Log().Contains("handshake timed out", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task The_TLS_version_and_cipher_suite_follow_the_flags()
     {
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [
-                .. files.Flags("server"),
-                "--tls-max-version=TLS1.2",
-                "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
-            ]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--tls-max-version=TLS1.2",
+            "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+        ]);
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, store.ClientPort, Token);
         await using var tls = new SslStream(client.GetStream(), false, (_, certificate, _, _) =>
@@ -242,28 +246,32 @@ public sealed class TlsClientTests : IDisposable
     [Fact]
     public async Task Auto_TLS_generates_a_certificate_and_stores_it_in_the_data_directory()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--auto-tls", "--self-signed-cert-validity=2");
+        await using var store = await MemberProcess.StartSingleAsync("--auto-tls", "--self-signed-cert-validity=2");
         using var http = Http(null);
-        Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
+        Assert.Contains(
+            "true",
+            await http.GetStringAsync(store.ClientUrl + "/health", Token),
+            StringComparison.Ordinal
+        );
         using var certificate = X509CertificateLoader.LoadCertificateFromFile(
-            Path.Combine(store.DirectoryPath, "fixtures", "client", "cert.pem")
+            Path.Combine(store.DataDirectory, "fixtures", "client", "cert.pem")
         );
         Assert.InRange(certificate.NotAfter, DateTime.Now.AddDays(729), DateTime.Now.AddDays(733));
         Assert.True(certificate.MatchesHostname("127.0.0.1"));
     }
 
-    static async Task<string> HealthAsync(StoreUnderTest store, X509Certificate2? certificate)
+    static async Task<string> HealthAsync(MemberProcess store, X509Certificate2? certificate)
     {
         using var http = Http(certificate);
-        return await http.GetStringAsync(store.Url + "/health", Token);
+        return await http.GetStringAsync(store.ClientUrl + "/health", Token);
     }
 
-    static async Task AssertRejectedAsync(StoreUnderTest store, X509Certificate2? certificate, string reason)
+    static async Task AssertRejectedAsync(MemberProcess store, X509Certificate2? certificate, string reason)
     {
         var exception = await Record.ExceptionAsync(() => HealthAsync(store, certificate));
         Assert.IsAssignableFrom<HttpRequestException>(exception);
-        await Until(() => store.Output.Contains(reason, StringComparison.Ordinal));
-        Assert.Single(store.Output.Split('\n'), line =>
+        await Wait.UntilAsync(() => store.Log().Contains(reason, StringComparison.Ordinal));
+        Assert.Single(store.Log().Split('\n'), line =>
             line.Contains("rejected connection on client endpoint", StringComparison.Ordinal)
             && line.Contains(reason, StringComparison.Ordinal)
         );
@@ -282,16 +290,6 @@ public sealed class TlsClientTests : IDisposable
             DefaultRequestVersion = version ?? HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-    }
-
-    internal static async Task Until(Func<bool> condition)
-    {
-        var deadline = DateTime.UtcNow.AddSeconds(60);
-        while (!condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, "timed out waiting for the condition");
-            await Task.Delay(20, Token);
-        }
     }
 
     public void Dispose()

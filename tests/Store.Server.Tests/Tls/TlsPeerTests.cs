@@ -1,5 +1,4 @@
 using System.Text;
-using LocalCluster;
 using Microsoft.Extensions.Logging;
 using Store.Net.Certificates;
 using Store.Node.Bootstrap;
@@ -46,12 +45,18 @@ public sealed class TlsPeerTests : IDisposable
         await using var cluster = await NodeCluster.StartAsync(3, tls: MutualTls, logger: logger);
         var (leader, follower) = await cluster.RolesAsync();
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "a", "1")).Error);
-        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "all members have the key");
+        await Wait.UntilAsync(
+            () => cluster.Running.All(node => Count(node) == 1),
+            description: "all members have the key"
+        );
         await cluster.StopAsync(follower);
         for (var i = 0; i < 100; i++)
             await PutAsync(cluster[leader], $"b{i}", "2");
         await cluster.StartAsync(follower, cluster.Options(follower, Enumerable.Range(0, 3)));
-        await UntilAsync(() => Count(cluster[follower]) == 101, "the member has caught up from a snapshot or the log");
+        await Wait.UntilAsync(
+            () => Count(cluster[follower]) == 101,
+            description: "the member has caught up from a snapshot or the log"
+        );
     }
 
     [Fact]
@@ -88,7 +93,7 @@ public sealed class TlsPeerTests : IDisposable
             await Assert.ThrowsAsync<HttpRequestException>(() =>
                 rejected.GetStringAsync(cluster.Url(0) + "/version", Cancellation)
             );
-            await UntilAsync(() => Output.Contains(reason, StringComparison.Ordinal), reason);
+            await Wait.UntilAsync(() => Output.Contains(reason, StringComparison.Ordinal), description: reason);
             Assert.All(Output.Split('\n').Where(line => line.Contains(reason, StringComparison.Ordinal)), line =>
                 Assert.Contains("rejected connection on peer endpoint", line, StringComparison.Ordinal)
             );
@@ -115,13 +120,13 @@ public sealed class TlsPeerTests : IDisposable
         await GetVersionAsync(known);
         await Assert.ThrowsAsync<HttpRequestException>(() => GetVersionAsync(revoked));
         await Assert.ThrowsAsync<HttpRequestException>(() => GetVersionAsync(otherHost));
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => Output.Contains(": revoked", StringComparison.Ordinal),
-            "the revoked certificate is logged"
+            description: "the revoked certificate is logged"
         );
-        await UntilAsync(
+        await Wait.UntilAsync(
             () => Output.Contains("any host in --peer-cert-allowed-hostname", StringComparison.Ordinal),
-            "the hostname mismatch is logged"
+            description: "the hostname mismatch is logged"
         );
 
         async Task GetVersionAsync(System.Security.Cryptography.X509Certificates.X509Certificate2 certificate)
@@ -158,7 +163,10 @@ public sealed class TlsPeerTests : IDisposable
             logger: logger
         );
         Assert.Equal(StoreError.None, (await PutAsync(await cluster.LeaderAsync(), "a", "1")).Error);
-        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "both members have the key");
+        await Wait.UntilAsync(
+            () => cluster.Running.All(node => Count(node) == 1),
+            description: "both members have the key"
+        );
     }
 
     public void Dispose()

@@ -4,21 +4,16 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
-using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>
-/// Replaces certificates, keys, CAs and revocation lists under load. TLS_ROTATIONS sets the number of rotations
-/// (default: 8).
-/// </summary>
+/// <summary>Replaces certificates, keys, CAs and revocation lists under load.</summary>
+[Tier2]
 public sealed class TlsRotationTests : IDisposable
 {
-    static readonly int Rotations = int.TryParse(Environment.GetEnvironmentVariable("TLS_ROTATIONS"), out var count)
-        ? count
-        : 8;
+    static readonly int Rotations = Selection.Size(normal: 8, soak: 30);
 
     const string Ed25519Certificate = """
         -----BEGIN CERTIFICATE-----
@@ -37,15 +32,17 @@ public sealed class TlsRotationTests : IDisposable
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [AlsoInSoak(Shard.Faults)]
     public async Task Leaf_certificates_and_the_CA_rotate_under_load_without_failed_requests()
     {
         var ca = new TestCA("CA 0");
         Issue(ca);
         files.Write("ca.crt", ca.Pem);
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + files["ca.crt"],
+        ]);
         using var stopping = new CancellationTokenSource();
         var counts = new long[6];
         // Half of the workers keep their connection through all rotations. The other half perform a new handshake for
@@ -58,7 +55,7 @@ public sealed class TlsRotationTests : IDisposable
                     Task.Run(
                         () =>
                             LoadAsync(
-                                store.Url,
+                                store.ClientUrl,
                                 reuseConnection: worker % 2 == 0,
                                 () => counts[worker]++,
                                 stopping.Token
@@ -84,7 +81,7 @@ public sealed class TlsRotationTests : IDisposable
         await Task.WhenAll(load);
         Assert.Contains(
             $"CN=server of CA {Rotations}\"",
-            store.Output.Replace("\\\"", "\"", StringComparison.Ordinal),
+            store.Log().Replace("\\\"", "\"", StringComparison.Ordinal),
             StringComparison.Ordinal
         );
         ca.Dispose();
@@ -100,21 +97,18 @@ public sealed class TlsRotationTests : IDisposable
         files.Write("ca.crt", ca.Pem);
         files.Write("crl.pem", ca.Revoke());
         var metricsUrl = $"https://127.0.0.1:{Ports.Allocate()}";
-        await using var store = await StoreUnderTest.StartAsync(
-            Token,
-            [
-                .. files.Flags("server"),
-                "--trusted-ca-file=" + files["ca.crt"],
-                "--client-crl-file=" + files["crl.pem"],
-                "--listen-metrics-urls=" + metricsUrl,
-            ]
-        );
+        await using var store = await MemberProcess.StartSingleAsync([
+            .. files.Flags("server"),
+            "--trusted-ca-file=" + files["ca.crt"],
+            "--client-crl-file=" + files["crl.pem"],
+            "--listen-metrics-urls=" + metricsUrl,
+        ]);
         using var open = TlsClientTests.Http(client);
-        await open.GetStringAsync(store.Url + "/health", Token);
+        await open.GetStringAsync(store.ClientUrl + "/health", Token);
         files.Write("crl.pem", ca.Revoke(client));
 
-        await open.GetStringAsync(store.Url + "/health", Token);
-        foreach (var url in new[] { store.Url, metricsUrl })
+        await open.GetStringAsync(store.ClientUrl + "/health", Token);
+        foreach (var url in new[] { store.ClientUrl, metricsUrl })
         {
             foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
             {
@@ -128,9 +122,10 @@ public sealed class TlsRotationTests : IDisposable
         }
 
         // The count is a lower bound, because the client retries automatically over HTTP/1.1.
-        await TlsClientTests.Until(() =>
+        await Wait.UntilAsync(() =>
             store
-                .Output.Split('\n')
+                .Log()
+                .Split('\n')
                 .Count(line =>
                     line.Contains("rejected connection", StringComparison.Ordinal)
                     && line.Contains(": revoked", StringComparison.Ordinal)
@@ -143,7 +138,7 @@ public sealed class TlsRotationTests : IDisposable
     {
         using var ca = new TestCA("test-ca");
         files.Write("server", ca.Sign("server"));
-        await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
+        await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
         var fullPem = await File.ReadAllTextAsync(files["server.crt"], Token);
         files.Write("server.crt", fullPem[..(fullPem.Length / 2)]);
         for (var i = 0; i < 3; i++)
@@ -154,9 +149,10 @@ public sealed class TlsRotationTests : IDisposable
         files.Write("server", ca.Sign("renewed"));
         await HealthyAsync();
 
-        await TlsClientTests.Until(() => store.Output.Contains("CN=renewed", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => store.Log().Contains("CN=renewed", StringComparison.Ordinal));
         var kept = store
-            .Output.Split('\n')
+            .Log()
+            .Split('\n')
             .Where(line => line.Contains("failed to reload", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(2, kept.Count);
@@ -166,7 +162,7 @@ public sealed class TlsRotationTests : IDisposable
         async Task HealthyAsync()
         {
             using var http = TlsClientTests.Http(null);
-            await http.GetStringAsync(store.Url + "/health", Token);
+            await http.GetStringAsync(store.ClientUrl + "/health", Token);
         }
     }
 
@@ -188,16 +184,16 @@ public sealed class TlsRotationTests : IDisposable
         files.Write("ed25519.crt", Ed25519Certificate);
         await AssertFailsAsync("ed25519.crt", "server.key", $"--cert-file {files["ed25519.crt"]}", "Ed25519");
         files.Write("late", ca.Sign("late", TimeSpan.FromHours(-1)));
-        await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("late"));
-        Assert.Single(store.Output.Split('\n'), line =>
+        await using var store = await MemberProcess.StartSingleAsync(files.Flags("late"));
+        Assert.Single(store.Log().Split('\n'), line =>
             line.Contains("the certificate expired at", StringComparison.Ordinal)
         );
 
         async Task AssertFailsAsync(string cert, string key, string source, string detail)
         {
             var url = $"https://127.0.0.1:{Ports.Allocate()}";
-            var (code, _, error) = await StoreUnderTest.RunAsync(
-                StoreUnderTest.Executable,
+            var (code, _, error) = await Commands.RunAsync(
+                Binaries.Store,
                 [
                     $"--data-dir={files["data"]}",
                     $"--listen-client-urls={url}",
@@ -285,7 +281,7 @@ public sealed class TlsRotationTests : IDisposable
     static async Task WaitForAllWorkersAsync(long[] counts, Task[] load)
     {
         var before = counts.Select((_, i) => Interlocked.Read(ref counts[i])).ToArray();
-        await TlsClientTests.Until(() =>
+        await Wait.UntilAsync(() =>
             load.Any(worker => worker.IsFaulted)
             || Enumerable.Range(0, counts.Length).All(i => Interlocked.Read(ref counts[i]) >= before[i] + 2)
         );

@@ -139,7 +139,7 @@ public sealed class WatchSessionTests
         await paused.CreateAsync("a");
         await paused.NextAsync();
         history.Put("a", new byte[1 << 20]);
-        await TlsClientTests.Until(() => client.Client!.ShareOf(memory).InUse > 0);
+        await Wait.UntilAsync(() => client.Client!.ShareOf(memory).InUse > 0);
 
         await using var other = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await other.CreateAsync("a", start: 2);
@@ -160,7 +160,7 @@ public sealed class WatchSessionTests
         history.Put("a", [1]);
         await using var session = new RunningSession(history.Feed, memory: client);
         await session.CreateAsync("a", start: 2);
-        await TlsClientTests.Until(() => memory.Waiting == 1);
+        await Wait.UntilAsync(() => memory.Waiting == 1);
         all.Dispose();
         Assert.True((await session.NextAsync()).Created);
         Assert.Single((await session.NextAsync()).Events);

@@ -18,7 +18,7 @@ sealed class CommittedLog(SliceTracker? slices)
     readonly List<LogPosition> positions = [];
 
     /// <summary>The state of the reference model after applying the log.</summary>
-    public ModelStore Model { get; set; } = new();
+    public ClusterModel Model { get; set; } = new();
 
     /// <summary>The checks for a cluster that is one of a pair.</summary>
     public PairCheck? Pair { get; set; }
@@ -120,4 +120,4 @@ sealed class CommittedLog(SliceTracker? slices)
 
 /// <summary>The position of a log entry in the order in which the entries of all clusters were committed.</summary>
 /// <param name="Model">The model that describes the cluster's keys after the entry.</param>
-readonly record struct LogPosition(long Order, ModelStore Model);
+readonly record struct LogPosition(long Order, ClusterModel Model);

@@ -10,7 +10,7 @@ namespace Store.Simulation;
 /// </summary>
 static class IncompleteViewCheck
 {
-    public static void Check(SimMember member, ModelStore model)
+    public static void Check(SimMember member, ClusterModel model)
     {
         var view = member.Replica.State.View;
         if (view.Incomplete is not { } sliced || member.Disk.BitRot.IsPresent)
@@ -24,7 +24,7 @@ static class IncompleteViewCheck
                 Require(member, read, expected);
     }
 
-    static void Require(SimMember member, RangeRequest request, SortedDictionary<string, KeyValue> state)
+    static void Require(SimMember member, RangeRequest request, IReadOnlyDictionary<string, KeyValue> state)
     {
         var read = member.Range(request);
         var found = read.KeyValues.Select(row => KeyValue.Parser.ParseFrom(row.Span)).ToList();

@@ -30,6 +30,8 @@ sealed record ModelRegion(ByteString Prefix)
 /// <summary>The reference model of the tenants, compaction points and history floors.</summary>
 sealed class ModelTenants
 {
+    /// <summary>The revisions at which a tenant has the partial result of a restore, import or deletion.</summary>
+    readonly List<PartialState> partialStates = [];
     uint lastId;
 
     public List<ModelTenant> All { get; } = [];
@@ -89,5 +91,61 @@ sealed class ModelTenants
         }
     }
 
-    ModelTenant? OwnerOf(ModelRegion region) => All.Find(tenant => tenant.Prefix == region.Prefix);
+    public ModelTenant? OwnerOf(ModelRegion region) => All.Find(tenant => tenant.Prefix == region.Prefix);
+
+    public void RecordBatch(ModelTenant tenant, long revision)
+    {
+        if (RunningFor(tenant) is { } running)
+            running.LastBatch = revision;
+        else
+            partialStates.Add(new(tenant.Id, revision) { LastBatch = revision });
+    }
+
+    public void RecordEnd(ModelTenant tenant) => RunningFor(tenant)?.HasEnded = true;
+
+    /// <summary>Takes over the tenants of a promoted standby, which must not serve a partial state.</summary>
+    public ModelTenants Fork(long replicated, TenantDirectory promoted)
+    {
+        var fork = new ModelTenants { lastId = promoted.Catalog.LastId, Report = Report };
+        fork.Regions.AddRange(
+            Regions
+                .Skip(1)
+                .Where(region => promoted.All.Any(each => each.Keys.From == region.Prefix) || IsAllocated(region))
+                .Select(region => new ModelRegion(region.Prefix))
+        );
+        fork.All.AddRange(promoted.All.OrderBy(tenant => tenant.Id).Select(Adopt));
+        foreach (var partial in partialStates.Where(each => each.Includes(replicated)))
+        {
+            if (fork.All.Find(tenant => tenant.Id == partial.Tenant) is { Operation: null } exposed)
+                throw new SimulationFailureException($"after a failover, {exposed.Name} serves a partial state");
+            fork.partialStates.Add(new(partial.Tenant, partial.FirstBatch) { LastBatch = replicated });
+        }
+        return fork;
+
+        bool IsAllocated(ModelRegion region) =>
+            region.Prefix == TenantWorkload.RolePrefix
+            || Enumerable
+                .Range(1, (int)promoted.Catalog.LastId)
+                .Any(id => Keyspace.PrefixOf((uint)id) == region.Prefix);
+    }
+
+    static ModelTenant Adopt(Tenant stored) =>
+        new(stored.Id, stored.Name, stored.Keys.From)
+        {
+            CreatedRevision = stored.Record.CreatedRevision,
+            Quota = stored.Record.Limits is { QuotaBytes: > 0 and var quota } ? quota : long.MaxValue / 2,
+            Operation = stored.IsFenced ? stored.Record.Operation : null,
+        };
+
+    PartialState? RunningFor(ModelTenant tenant) =>
+        partialStates.Find(each => each.Tenant == tenant.Id && !each.HasEnded);
+
+    sealed record PartialState(uint Tenant, long FirstBatch)
+    {
+        public long LastBatch { get; set; }
+
+        public bool HasEnded { get; set; }
+
+        public bool Includes(long revision) => FirstBatch <= revision && (!HasEnded || revision < LastBatch);
+    }
 }

@@ -1,7 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Simulation;
 

@@ -15,7 +15,7 @@ sealed class TenantCheck(World world)
     /// <summary>The space accounting that the first member reported at each log index.</summary>
     readonly Dictionary<LogIndex, string> spaceAt = [];
 
-    ModelStore Model => world.Committed.Model;
+    ClusterModel Model => world.Committed.Model;
 
     public void Check(SimMember member)
     {

@@ -50,11 +50,7 @@ sealed class ClusterPair
         // A diverged member would replicate its invented lease, and a one-way fault has liveness checks of its own.
         // Half of the runs have accurate ticks, without which leases may expire early.
         var excluded = Fault.Rot | Fault.OneWay | (Random.Next(2) == 0 ? Fault.Clock : Fault.None);
-        var first = options with
-        {
-            Faults = options.Faults & ~excluded,
-            Tenants = options.Tenants && options.Pair != PairScenario.Failover,
-        };
+        var first = options with { Faults = options.Faults & ~excluded };
         Clusters = [new(first, schedule, this), new(first with { Seed = Random.Next() }, schedule, this)];
         Link = new(this);
         leases = new(this, hasAccurateTicks: !first.Faults.HasFlag(Fault.Clock));

@@ -10,7 +10,7 @@ namespace Store.Simulation;
 sealed class LeaseCheck(ClusterPair pair, bool hasAccurateTicks)
 {
     /// <summary>The time until which each lease must exist. A primary and its standby share a model.</summary>
-    readonly Dictionary<(ModelStore Model, long Id), long> promises = [];
+    readonly Dictionary<(ClusterModel Model, long Id), long> promises = [];
 
     /// <summary>The IDs that have been revoked. A delayed expiry may hit the next lease that has the same ID.</summary>
     readonly HashSet<long> ended = [];
@@ -69,6 +69,6 @@ sealed class LeaseCheck(ClusterPair pair, bool hasAccurateTicks)
         });
     }
 
-    void Promise(ModelStore model, long id, long from, long seconds) =>
+    void Promise(ClusterModel model, long id, long from, long seconds) =>
         promises[(model, id)] = Math.Max(promises.GetValueOrDefault((model, id)), from + seconds * 1_000_000);
 }

@@ -14,10 +14,10 @@ namespace Store.Simulation;
 sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
 {
     /// <summary>The model of each epoch, by its ID.</summary>
-    readonly Dictionary<ulong, ModelStore> models = [];
+    readonly Dictionary<ulong, ClusterModel> models = [];
 
     /// <summary>The last revision that was replicated, for each model that a failover has abandoned.</summary>
-    readonly Dictionary<ModelStore, long> abandoned = [];
+    readonly Dictionary<ClusterModel, long> abandoned = [];
     readonly Dictionary<(CommittedLog, LogIndex), ulong> hashes = [];
     long order;
 
@@ -59,21 +59,31 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
         using var pinned = view.Pin();
         var pages = LostWrites.Read(pinned, common).ToList();
         var complete = Math.Max(common, pages[0].IncompleteUntil);
-        var listed = pages.SelectMany(page => page.Writes).Select(write => write.Event).ToList();
+        var listed = pages.SelectMany(page => page.Writes).Select(write => (write.Tenant, write.Event)).ToList();
         var lost = model
             .Events.Where(change => change.Revision > common && change.Revision <= view.Revision.Value)
-            .Select(change => new Event
-            {
-                Type = change.IsDelete ? Event.Types.EventType.Delete : Event.Types.EventType.Put,
-                Kv = change.KeyValue,
-            })
+            .Select(change => AsListed(change, view))
             .ToList();
-        if (!listed.SequenceEqual(lost.Where(each => each.Kv.ModRevision > complete || listed.Contains(each))))
+        if (!listed.SequenceEqual(lost.Where(each => each.Event.Kv.ModRevision > complete || listed.Contains(each))))
             throw new SimulationFailureException(
                 $"the lost writes are {string.Join(' ', lost)}, not {string.Join(' ', listed)}"
             );
         Report.LostWrites += listed.Count;
         return true;
+    }
+
+    /// <summary>A tenant's write is listed with the key and the lease ID that its client used.</summary>
+    static (string Tenant, Event Event) AsListed(ModelEvent change, StateView view)
+    {
+        var tenant = view.Auth.Tenants.OwnerOf(change.KeyValue.Key.Span);
+        var keyspace = tenant?.Keyspace ?? Keyspace.Whole;
+        var written = new KeyValue(change.KeyValue)
+        {
+            Key = keyspace.ToClient(change.KeyValue.Key),
+            Lease = keyspace.Lease(change.KeyValue.Lease),
+        };
+        var type = change.IsDelete ? Event.Types.EventType.Delete : Event.Types.EventType.Put;
+        return (tenant?.Name ?? "", new() { Type = type, Kv = written });
     }
 
     void OnReplicated(CommittedLog log, StateView before, ReplicationCommand command)
@@ -132,7 +142,7 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
 
     static bool IsPrimary(CommittedLog log) => log.Reference.View.Replication.Role == ClusterRole.Primary;
 
-    static void CheckStandby(StateView view, ModelStore model)
+    static void CheckStandby(StateView view, ClusterModel model)
     {
         if (!model.At(view.Revision.Value).Values.ToHashSet().SetEquals(HandoverCheck.KeysOf(view, null)))
             throw new SimulationFailureException(

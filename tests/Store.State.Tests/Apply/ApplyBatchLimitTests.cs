@@ -1,7 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Xunit;
-using static Store.State.Tests.Machine;
+using static Testing.State.Machine;
 
 namespace Store.State.Tests;
 

@@ -8,12 +8,13 @@ namespace Store.State.Tests;
 /// <summary>
 /// Tests that the same log always produces the same state, regardless of batching, caching, compaction and crashes.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class ReplayTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 40)];
+    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 15, newCount: 25, soakCount: 300)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Histories))]
     public void The_state_is_independent_of_options_batch_sizes_and_compaction_pace(int seed)
     {
         var log = CreateLog(seed, 400);
@@ -47,7 +48,7 @@ public sealed class ReplayTests
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Histories))]
     public void Replay_after_crashes_at_random_points_produces_the_same_state(int seed)
     {
         var log = CreateLog(seed, 400);

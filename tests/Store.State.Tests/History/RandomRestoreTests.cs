@@ -10,29 +10,16 @@ namespace Store.State.Tests;
 /// <summary>
 /// Tests restores on random histories. A restore either produces the state that the model expects or writes nothing.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class RandomRestoreTests
 {
-    const string SeedsVariable = "HISTORY_SEEDS";
     const long Lease = 7;
 
     static readonly string[] Ends = ["", "b", "c", "d", "\0"];
 
     [Fact]
-    public void Restores_and_reverts_match_the_model_on_random_histories()
-    {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), out var given) ? given : 500;
-        Parallel.For(1, seeds + 1, seed =>
-        {
-            try
-            {
-                new Scenario(seed).Run(60);
-            }
-            catch (Exception exception)
-            {
-                throw new InvalidOperationException($"seed {seed}: {exception.Message}", exception);
-            }
-        });
-    }
+    public void Restores_and_reverts_match_the_model_on_random_histories() =>
+        Seeds.Run(Seeds.For(fixedCount: 100, newCount: 300, soakCount: 5_000), seed => new Scenario(seed).Run(60));
 
     /// <summary>
     /// Permissions are not checked for a key that was created and deleted in the same revision, so the response must

@@ -8,14 +8,15 @@ namespace Store.State.Tests;
 /// Applies random commands to the state machine and the model and compares them after each command. Use the seed in the
 /// failure message to reproduce a failure.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class RandomHistoryTests
 {
-    public static TheoryData<int, long, long> Seeds
+    public static TheoryData<int, long, long> Histories
     {
         get
         {
             var data = new TheoryData<int, long, long>();
-            for (var seed = 1; seed <= 60; seed++)
+            foreach (var seed in Seeds.For(fixedCount: 24, newCount: 36, soakCount: 600))
                 data.Add(
                     seed,
                     seed % 3 == 0 ? 0
@@ -28,7 +29,7 @@ public sealed class RandomHistoryTests
     }
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Histories))]
     public void Every_response_and_every_range_matches_the_model(int seed, long cacheBytes, long tailBytes)
     {
         var run = new Run(
@@ -72,30 +73,33 @@ public sealed class RandomHistoryTests
             {
                 case < 7:
                     var put = requests.Put();
-                    CompareErrors(model.Put(put), machine.Run(new() { Put = put }), where);
+                    CompareErrors(model.Put(put).Error, machine.Run(new() { Put = put }), where);
                     break;
                 case < 10:
                     var delete = requests.Delete();
                     var deleted = (DeleteRangeResponse)machine.Run(new() { DeleteRange = delete }).Response!;
-                    Assert.True(model.Delete(delete) == deleted.Deleted, where);
+                    Assert.True(
+                        ((DeleteRangeResponse)model.Delete(delete).Response!).Deleted == deleted.Deleted,
+                        where
+                    );
                     break;
                 case < 14:
                     Txn(where);
                     break;
                 case 14:
                     var revision = random.NextInt64(model.Compacted - 1, model.Revision + 2);
-                    CompareErrors(model.Compact(revision), machine.Compact(revision), where);
+                    CompareErrors(model.Compact(revision).Error, machine.Compact(revision), where);
                     break;
                 case 15 or 16:
                     machine.State.CompactBatch(random.Next(1, 20));
                     break;
                 case 17:
                     var granted = random.Next(1, RandomRequests.Leases + 1);
-                    CompareErrors(model.Grant(granted), machine.Grant(granted), where);
+                    CompareErrors(model.Grant(new() { ID = granted }).Error, machine.Grant(granted), where);
                     break;
                 case 18:
                     var revoked = random.Next(1, RandomRequests.Leases + 1);
-                    CompareErrors(model.Revoke(revoked), machine.Revoke(revoked), where);
+                    CompareErrors(model.Revoke(revoked).Error, machine.Revoke(revoked), where);
                     break;
                 default:
                     Reopen(where);
@@ -108,11 +112,11 @@ public sealed class RandomHistoryTests
             var txn = requests.Txn(model.Revision);
             var read = machine.View.Txn(txn);
             Assert.True(machine.View.WouldWrite(txn) == read is null, where);
-            var error = model.Txn(txn, out var succeeded);
+            var (error, _, expected) = model.Txn(txn);
             var result = machine.Run(new() { Txn = txn });
             CompareErrors(error, result, where);
             if (error == StoreError.None)
-                Assert.True(((TxnResponse)result.Response!).Succeeded == succeeded, where);
+                Assert.True(((TxnResponse)result.Response!).Succeeded == ((TxnResponse)expected!).Succeeded, where);
             if (read is null)
                 return;
             Assert.True(read.Error == error, where);
@@ -144,12 +148,13 @@ public sealed class RandomHistoryTests
         void CompareRange(RangeRequest request, string where)
         {
             var actual = machine.View.Range(request);
-            var error = model.Check(request.Revision);
+            var (error, _, response) = model.Range(request);
             Assert.True(error == actual.Error, $"{where}: {request} returned {actual.Error}, expected {error}");
             Assert.Equal(model.Revision, actual.Revision.Value);
             if (error != StoreError.None)
                 return;
-            var (keyValues, more, count) = model.Range(request);
+            var expected = (RangeResponse)response!;
+            var (keyValues, more, count) = (expected.Kvs, expected.More, expected.Count);
             Assert.True(
                 keyValues.SequenceEqual(Machine.Decoded(actual)),
                 $"{where}: {request}\n returned {string.Join(' ', Machine.Decoded(actual))}\n expected"
@@ -188,9 +193,9 @@ public sealed class RandomHistoryTests
                     (
                         change.Revision,
                         change.IsDelete,
-                        !change.IsDelete && change.Current.Version == 1,
-                        change.Key,
-                        change.Current
+                        !change.IsDelete && change.KeyValue.Version == 1,
+                        change.KeyValue.Key.ToStringUtf8(),
+                        change.KeyValue
                     )
                 )
                 .ToList();

@@ -6,6 +6,7 @@ namespace Store.State.Tests;
 /// Compares the packed key index with a sorted dictionary. All keys and their metadata must still match after leaf
 /// nodes split, merge or change their common prefix.
 /// </summary>
+[Collection<MemoryMeasurements>]
 public sealed class KeyIndexTests
 {
     static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));

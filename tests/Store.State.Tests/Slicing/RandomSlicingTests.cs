@@ -8,13 +8,14 @@ namespace Store.State.Tests;
 /// Applies random commands to a machine that uses tiny slices, with other commands and restarts between the slices. A
 /// second machine applies the same commands at once. The two must be indistinguishable to clients.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class RandomSlicingTests
 {
     [Fact]
     public void Sliced_commands_have_the_same_responses_rows_and_events_as_unsliced_commands()
     {
         Dictionary<string, int> seen = [];
-        for (var seed = 1; seed <= 60; seed++)
+        foreach (var seed in Seeds.For(fixedCount: 60, newCount: 30, soakCount: 600))
         {
             var run = new Run(seed, seen);
             for (var step = 0; step < 500; step++)
@@ -25,12 +26,13 @@ public sealed class RandomSlicingTests
                 }
                 catch (Exception e)
                 {
-                    throw new InvalidOperationException($"seed {seed}, step {step}", e);
+                    throw new InvalidOperationException($"Step {step} failed. {Seeds.Replay(seed)}", e);
                 }
             }
         }
         string[] expected = ["DeleteRange", "Txn", "LeaseRevoke", "Restore", "locked", "interleaved", "reopened"];
-        Assert.All(expected, kind => Assert.InRange(seen.GetValueOrDefault(kind), 20, int.MaxValue));
+        if (!Seeds.AreChosen)
+            Assert.All(expected, kind => Assert.InRange(seen.GetValueOrDefault(kind), 20, int.MaxValue));
     }
 
     sealed class Run(int seed, Dictionary<string, int> seen)

@@ -7,32 +7,25 @@ namespace Store.State.Tests;
 /// Runs random writes and compactions with random watchers that read at different rates. Each watcher's responses are
 /// checked against the nine watch guarantees, using the full history as the reference.
 /// </summary>
+[AlsoInSoak(Shard.Models)]
 public sealed class WatchGuaranteeTests
 {
-    static int Seeds => int.TryParse(Environment.GetEnvironmentVariable("WATCH_SEEDS"), out var seeds) ? seeds : 100;
-
     [Fact]
     public void The_nine_watch_guarantees_hold_in_random_histories()
     {
         var (events, compacted, progress) = (0, 0, 0);
-        for (var seed = 1; seed <= Seeds; seed++)
+        var seeds = Seeds.For(fixedCount: 40, newCount: 60, soakCount: 1_500);
+        Seeds.Run(seeds, seed =>
         {
             var run = new RandomRun(seed);
-            try
-            {
-                run.Run();
-            }
-            catch (Exception e)
-            {
-                throw new Xunit.Sdk.XunitException($"seed {seed}: {e.Message}", e);
-            }
-            events += run.Checks.Sum(check => check.Events);
-            compacted += run.Checks.Count(check => check.WasCompacted);
-            progress += run.ProgressResponses;
-        }
+            run.Run();
+            Interlocked.Add(ref events, run.Checks.Sum(check => check.Events));
+            Interlocked.Add(ref compacted, run.Checks.Count(check => check.WasCompacted));
+            Interlocked.Add(ref progress, run.ProgressResponses);
+        });
         // Verify that the random runs covered the relevant cases.
         Assert.True(
-            events > 100 * Seeds && compacted > Seeds / 10 && progress > Seeds,
+            Seeds.AreChosen || (events > 100 * seeds.Count && compacted > seeds.Count / 10 && progress > seeds.Count),
             $"{events} events, {compacted} compacted watchers, {progress} progress responses"
         );
     }

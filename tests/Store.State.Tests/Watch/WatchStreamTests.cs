@@ -4,6 +4,7 @@ using Xunit;
 
 namespace Store.State.Tests;
 
+[Collection<MemoryMeasurements>]
 public sealed class WatchStreamTests
 {
     readonly ModelHistory history = new(tailRevisions: 100);

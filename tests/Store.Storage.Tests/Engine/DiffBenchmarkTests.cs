@@ -18,7 +18,8 @@ public sealed class DiffBenchmarkTests(ITestOutputHelper output)
 
     static int Keys => int.TryParse(Environment.GetEnvironmentVariable("FIGURE_KEYS"), out var keys) ? keys : 1_000_000;
 
-    [Theory(Explicit = true)]
+    [Theory]
+    [Soak(Shard.Memory)]
     [InlineData("in key order")]
     [InlineData("in random order")]
     public void Measures_a_diff_over_many_keys(string writeOrder)

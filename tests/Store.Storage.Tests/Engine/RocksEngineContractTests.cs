@@ -1,5 +1,4 @@
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Storage.Tests;
 

@@ -4,7 +4,6 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -4,7 +4,6 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
-using Store.State.Tests;
 
 namespace Store.Storage.Tests;
 

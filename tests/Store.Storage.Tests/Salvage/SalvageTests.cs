@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Store.State;
@@ -15,16 +14,11 @@ public sealed class SalvageTests : IDisposable
 
     string Source => directory["source"];
 
-    public static TheoryData<int> Seeds =>
-        [
-            .. Enumerable.Range(
-                0,
-                int.Parse(Environment.GetEnvironmentVariable("SALVAGE_SEEDS") ?? "10", CultureInfo.InvariantCulture)
-            ),
-        ];
+    public static TheoryData<int> Cases => [.. Seeds.For(fixedCount: 5, newCount: 5, soakCount: 300)];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Cases))]
+    [AlsoInSoak(Shard.Models)]
     public void Every_difference_from_the_model_is_reported(int seed)
     {
         var random = new Random(seed);

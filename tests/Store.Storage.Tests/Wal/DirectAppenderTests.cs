@@ -2,6 +2,7 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
+[Tier2]
 public sealed class DirectAppenderTests : IDisposable
 {
     readonly TemporaryDirectory directory = new();
@@ -23,12 +24,12 @@ public sealed class DirectAppenderTests : IDisposable
         foreach (var sizes in sectorsPerOpening)
         {
             using var appender = DirectAppender.TryOpen(path, end);
-            Assert.SkipWhen(appender is null, "the file system does not support direct I/O");
+            Assert.True(appender is not null, "Set TMPDIR to a file system that supports direct I/O.");
             foreach (var sectors in sizes)
             {
                 var bytes = expected.AsSpan(end, sectors * Frame.Sector);
                 random.NextBytes(bytes);
-                appender!.Append(bytes);
+                appender.Append(bytes);
                 end += bytes.Length;
                 Assert.Equal(expected, File.ReadAllBytes(path));
             }

@@ -9,7 +9,7 @@ namespace Store.Storage.Tests;
 /// Simulates crashes during segment rotation and compaction, and compares random histories with torn writes against a
 /// model.
 /// </summary>
-[Trait("Length", "Long")]
+[Tier2]
 public sealed class WalCrashTests : IDisposable
 {
     readonly TemporaryDirectory directory = new();

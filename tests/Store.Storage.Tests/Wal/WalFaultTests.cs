@@ -8,6 +8,7 @@ using static Store.Storage.Tests.WalTestHelpers;
 namespace Store.Storage.Tests;
 
 /// <summary>Simulates a full disk and a power loss on dedicated file systems. Mounting them requires root.</summary>
+[Tier2]
 public sealed partial class WalFaultTests : IDisposable
 {
     static readonly WalOptions Options = new() { SegmentBytes = 256 << 10 };
@@ -66,8 +67,8 @@ public sealed partial class WalFaultTests : IDisposable
     [Fact]
     public void A_file_that_can_be_rebuilt_does_not_use_up_the_space_that_the_WAL_needs()
     {
-        if (!Run("mount", "-t", "tmpfs", "-o", "size=8m", "none", disk))
-            Assert.Skip("mounting a file system requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=8m", "none", disk));
         var chunk = new byte[100_000];
         var chunks = Enumerable.Repeat((ReadOnlyMemory<byte>)chunk, 30);
         var rejection = Assert.Throws<StorageException>(() => ChunkFile.Write(disk, chunks));
@@ -78,8 +79,8 @@ public sealed partial class WalFaultTests : IDisposable
     [Fact]
     public void A_full_disk_is_reported_clearly_and_loses_no_acknowledged_entries()
     {
-        if (!Run("mount", "-t", "tmpfs", "-o", "size=700k", "none", disk))
-            Assert.Skip("mounting a file system requires root");
+        Prerequisite.RequireRoot("Mounting a file system");
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=700k", "none", disk));
         ulong acknowledged;
         using (var log = WriteAheadLog.Open(Wal, Options).Log)
         {
@@ -117,8 +118,8 @@ public sealed partial class WalFaultTests : IDisposable
         var image = directory["image"];
         using (var file = File.Create(image))
             file.SetLength(32 << 20);
-        if (!Run("mkfs.ext4", "-q", image) || !Run("mount", "-o", "loop", image, disk))
-            Assert.Skip("mounting a file system requires root and mkfs.ext4");
+        Prerequisite.RequireRoot("Mounting a file system");
+        Assert.True(Run("mkfs.ext4", "-q", image) && Run("mount", "-o", "loop", image, disk));
         return image;
     }
 

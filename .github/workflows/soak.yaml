@@ -1,0 +1,54 @@
+name: Soak
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      shards: ${{ steps.list.outputs.shards }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # A test verifies that this page has a row for every shard.
+      - id: list
+        run: echo "shards=$(grep -oP '^\| \x60\K[a-z-]+' tests/soak-results.md | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  shard:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: ${{ fromJSON(needs.list.outputs.shards) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The tests install Debian packages, mount file systems and start Kubernetes in namespaces.
+    container:
+      image: debian:trixie
+      options: --privileged --init --cgroupns=host --volume /var/tmp
+    steps:
+      - run: apt-get update && apt-get install -y bzip2 ca-certificates curl git libicu76 make
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: ./.github/actions/tools
+      - run: make soak SHARD="$SHARD"
+        env:
+          SHARD: ${{ matrix.shard }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.shard }}
+          path: |
+            out/test
+            tests/soak-results.md
+          retention-days: 14

@@ -1,0 +1,62 @@
+using Testing.Running;
+using Xunit;
+
+namespace Architecture.Tests;
+
+/// <summary>Verifies that a run passes only if every test has run and passed.</summary>
+public sealed class RunnerTests : IDisposable
+{
+    static readonly string FaultySuite = Repository.Built("tests/FaultySuite", "FaultySuite");
+
+    readonly DirectoryInfo reports = Directory.CreateTempSubdirectory("runner-");
+
+    [Fact]
+    public async Task A_run_with_only_passing_tests_passes() => Assert.True((await RunAsync("Passes")).HasPassed);
+
+    [Fact]
+    public async Task A_run_without_tests_fails() => Assert.False((await RunAsync("DoesNotExist")).HasPassed);
+
+    [Theory]
+    [InlineData("FailsOnlyTheFirstTime", "Failed: FaultySuite.Faults.FailsOnlyTheFirstTime")]
+    [InlineData("IsKilled", "test methods have no result")]
+    [InlineData("ExitsSuccessfully", "test methods have no result")]
+    [InlineData("IsSkipped", "NotExecuted: FaultySuite.Faults.IsSkipped")]
+    [InlineData("IsExplicit", "No tier runs this test")]
+    [InlineData("IsInNoTier", "No tier runs this test")]
+    [InlineData("FailsAfterItsServerHasExited", "--- the server exited with code 3\nlast words")]
+    public async Task A_faulty_test_fails_the_run(string method, string message)
+    {
+        File.Delete(Path.Combine(Path.GetDirectoryName(FaultySuite)!, "has-run"));
+        var summary = await RunAsync("Passes", method);
+        Assert.False(summary.HasPassed);
+        Assert.Contains(message, summary.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_soak_results_have_one_row_for_each_shard()
+    {
+        var page = File.ReadAllText(Repository.At("tests/soak-results.md"));
+        Assert.Equal(SoakResults.Render(page.Split('\n')), page);
+    }
+
+    [Fact]
+    public void New_seeds_change_with_the_source_but_not_with_its_documentation()
+    {
+        reports.CreateSubdirectory("operator");
+        var store = reports.CreateSubdirectory("store").FullName;
+        File.WriteAllText(Path.Combine(store, "Program.cs"), "one");
+        var first = Seeds.Derive(reports.FullName);
+        File.WriteAllText(Path.Combine(store, "README.md"), "text");
+        Assert.Equal(first, Seeds.Derive(reports.FullName));
+        File.WriteAllText(Path.Combine(store, "Program.cs"), "two");
+        Assert.NotEqual(first, Seeds.Derive(reports.FullName));
+    }
+
+    public void Dispose() => reports.Delete(recursive: true);
+
+    async Task<RunSummary> RunAsync(params string[] methods)
+    {
+        var suite = new Suite(FaultySuite, new(2), reports.FullName);
+        return new([await suite.RunAsync(["--filter-method", .. methods.Select(method => $"*.{method}")])]);
+    }
+}

@@ -1,0 +1,43 @@
+using Xunit;
+
+namespace Kubernetes.Tests;
+
+/// <summary>The collection of tests that share one operator installation on one Kubernetes cluster.</summary>
+[CollectionDefinition]
+public sealed class KubernetesInstallation : ICollectionFixture<KubernetesDemo>;
+
+/// <summary>
+/// Starts a cluster with three nodes, points kubectl and Helm to it, and installs the operator with <c>make demo</c>.
+/// The images contain the programs that <c>make build</c> has put in out/.
+/// </summary>
+public sealed class KubernetesDemo : IAsyncLifetime
+{
+    public static readonly string[] Nodes = ["node-1", "node-2", "node-3"];
+
+    public static LocalKubernetes Cluster { get; } = new("operator", "10.85");
+
+    /// <summary>The output of <c>make demo</c>.</summary>
+    public string Output { get; private set; } = "";
+
+    public async ValueTask InitializeAsync()
+    {
+        await Cluster.StartAsync(Nodes.Length);
+        await Cluster.UseAsDefaultAsync();
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PROGRAMS"] = "made",
+            ["BASES"] = "local",
+            ["DEMO_DIR"] = "out/test/demo",
+        };
+        Output = (await Shell.RunAsync("make", ["demo"], variables, TimeSpan.FromMinutes(15))).Succeeded().Output;
+    }
+
+    /// <summary>Returns the endpoint at which this process can reach the client Service of a StoreCluster.</summary>
+    internal static async Task<ClientEndpoint> ClientEndpointAsync(string name)
+    {
+        var address = await Kubectl.RunAsync("get", "service", name, "-o", "jsonpath={.spec.clusterIP}");
+        return await ClientEndpoint.OpenAsync(name, $"http://{address}:2379");
+    }
+
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+}

@@ -1,0 +1,98 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
+using Xunit;
+using static Kubernetes.Tests.StandbyPair;
+
+namespace Kubernetes.Tests;
+
+/// <summary>Follows the exercise in operator/docs/standby.md.</summary>
+[Collection<KubernetesInstallation>]
+[Soak(Shard.KubernetesStandby)]
+public sealed class KubernetesStandbyTests
+{
+    const string Namespace = "standby";
+
+    [Fact]
+    public async Task A_standby_switches_over_and_rejoins_with_its_lost_write_listed_after_a_failover()
+    {
+        await using var pair = new StandbyPair(Namespace);
+        await pair.PrepareAsync();
+        await pair.ApplyAsync(East, "replicas: 1,");
+        await pair.ApplyAsync(West, $"replicas: 1, replication: {pair.Following(East, "east-client-tls")},");
+        await pair.UntilSettledAsync(West, "Standby", 0);
+        // The primary is still empty when it gets its source.
+        await pair.PatchAsync(East, $"replication: {pair.Following(West, "west-client-tls")}");
+        await pair.UntilSettledAsync(East, "Primary", 0);
+        await PutAsync(East, "kept");
+
+        await pair.PatchAsync(West, "replication: {promotion: {epoch: 1}}");
+        await pair.UntilSettledAsync(West, "Primary", 1);
+        await SuspendAsync(pair, East);
+        await PutAsync(West, "lost");
+        await SuspendAsync(pair, West);
+        await pair.PatchAsync(East, "suspend: false, replication: {promotion: {epoch: 2, mode: Failover}}");
+        var promoted = await pair.UntilSettledAsync(East, "Primary", 2);
+        var failover = promoted.GetProperty("replication").GetProperty("lastFailover");
+        Assert.Equal(2, failover.GetProperty("revision").GetInt64());
+        Assert.True(failover.TryGetProperty("revisionTime", out _));
+
+        await pair.PatchAsync(West, "suspend: false");
+        var diverged = await pair.UntilAsync(West, "divergence", status =>
+            StoreClusterFixture.Reason(status, "Ready") == "Diverged"
+        );
+        Assert.Equal(["lost"], await ListLostWritesAsync(West));
+        var revision = diverged.GetProperty("replication").GetProperty("revision").GetInt64();
+        await pair.PatchAsync(West, $"replication: {{rejoin: {{revision: {revision}}}}}");
+        await pair.UntilSettledAsync(West, "Standby", 2);
+        Assert.Equal(["kept"], await ListKeysAsync(West));
+    }
+
+    static async Task SuspendAsync(StandbyPair pair, string site)
+    {
+        await pair.UntilAsync(site, "the first epoch", status => Has(status, site == East ? "Standby" : "Primary", 1));
+        await pair.PatchAsync(site, "suspend: true");
+        await pair.UntilAsync(site, "suspension", status => StoreClusterFixture.Reason(status, "Ready") == "Suspended");
+    }
+
+    static Task<PutResponse> PutAsync(string site, string key) =>
+        CallAsync(site, (channel, options) =>
+            new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }, options).ResponseAsync
+        );
+
+    static Task<List<string>> ListKeysAsync(string site) => CallAsync(site, async (channel, options) =>
+        {
+            var all = ByteString.CopyFrom(0);
+            var range = new RangeRequest
+            {
+                Key = all,
+                RangeEnd = all,
+                Serializable = true,
+            };
+            var found = await new KV.KVClient(channel).RangeAsync(range, options);
+            return found.Kvs.Select(pair => pair.Key.ToStringUtf8()).ToList();
+        });
+
+    static Task<List<string>> ListLostWritesAsync(string site) => CallAsync(site, async (channel, options) =>
+        {
+            using var call = new ReplicationService.ReplicationServiceClient(channel).LostWrites(new(), options);
+            var pages = await call.ResponseStream.ReadAllAsync().ToListAsync();
+            return pages.SelectMany(page => page.Writes).Select(write => write.Event.Kv.Key.ToStringUtf8()).ToList();
+        });
+
+    /// <summary>Calls a site as root, once its Service routes to the member.</summary>
+    static async Task<T> CallAsync<T>(string site, Func<GrpcChannel, CallOptions, Task<T>> call)
+    {
+        var tls = await TenantClusterFixture.ReadSecretAsync(Namespace, $"{site}-client-tls");
+        var url = $"https://{site}.{Namespace}.svc:2379";
+        using var channel = await ServiceAddress.ConnectAsync(url, tls["ca.crt"], tls["tls.crt"], tls["tls.key"]);
+        var options = new CallOptions(deadline: DateTime.UtcNow.AddMinutes(2));
+        var login = await new Auth.AuthClient(channel).AuthenticateAsync(
+            new() { Name = "root", Password = Password },
+            options.WithWaitForReady()
+        );
+        return await call(channel, options.WithHeaders(new() { { "token", login.Token } }));
+    }
+}

@@ -1,0 +1,358 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace Kubernetes.Tests;
+
+/// <summary>Restores deleted and modified objects through a real API server, each test in its own namespace.</summary>
+[Soak(Shard.KubernetesOnStore)]
+public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper output)
+    : IClassFixture<UndoCluster>
+{
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Helm_and_kubectl_continue_after_a_namespace_is_restored_from_the_history_and_from_backups()
+    {
+        await cluster.RunAsync("kubectl create namespace shop");
+        await CreateCrdAsync("shop.example");
+        await DeployAsync(price: 1);
+        using var agent = StartAgent(cluster.Store, out var status);
+        try
+        {
+            await DeleteAndRestoreShopAsync(_ => Task.CompletedTask);
+            await DeployAsync(price: 2);
+            // Compact the history, as a Kubernetes API server does every five minutes.
+            await DeleteAndRestoreShopAsync(revision => CompactAsync(status, revision));
+            await DeployAsync(price: 1);
+            Assert.Contains(
+                "namespaces/shop",
+                await cluster.RunAsync($"store history {UndoCluster.Prefix}namespaces/shop --since 3d"),
+                StringComparison.Ordinal
+            );
+        }
+        finally
+        {
+            agent.Kill(entireProcessTree: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_terminating_namespace_is_restored_with_its_volume_and_owners()
+    {
+        await CreateCrdAsync("bank.example");
+        await cluster.RunAsync("kubectl apply --server-side -f -", UndoManifests.Stateful);
+        await cluster.RunAsync("kubectl -n bank create -f -", Offer("bank.example", 1));
+        await cluster.RunAsync(
+            "kubectl -n bank apply --server-side -f -",
+            $$"""
+            apiVersion: v1
+            kind: Secret
+            metadata:
+              name: password
+              ownerReferences:
+                - apiVersion: bank.example/v1
+                  kind: Offer
+                  name: monday
+                  controller: true
+                  uid: {{await OwnerUidAsync()}}
+            stringData: {password: generated}
+            """
+        );
+        await cluster.UntilAsync(LedgerIsBound);
+        var service = (await cluster.GetAsync("-n bank service vault"))["spec"]!;
+        await cluster.RunAsync("kubectl delete namespace bank --wait=false");
+        await cluster.UntilAsync(
+            "kubectl -n bank wait --for=delete service/vault && kubectl create service clusterip squatter --tcp=80"
+                + $" --clusterip={service["clusterIP"]}"
+        );
+
+        var early = await RestoreAsync("--namespace bank --yes --timeout 1s", exitCode: 1);
+        Assert.Equal(["create", "failed"], early["namespaces/bank"]);
+        Assert.Equal(["rebind", "failed"], early["persistentvolumes/ledger"]);
+        var waiting = RestoreAsync("--namespace bank --yes");
+        await cluster.RunAsync(
+            """kubectl -n bank patch pvc ledger --type merge -p '{"metadata":{"finalizers":null}}'"""
+        );
+        await waiting;
+
+        await cluster.UntilAsync(LedgerIsBound);
+        await cluster.UntilAsync("kubectl -n bank get secret token -o jsonpath='{.data.token}' | grep -q .");
+        var volume = (await cluster.GetAsync("pv ledger"))["spec"]!;
+        Assert.Equal("Retain", $"{volume["persistentVolumeReclaimPolicy"]}");
+        var password = await cluster.GetAsync("-n bank secret password");
+        Assert.Equal(await OwnerUidAsync(), $"{password["metadata"]!["ownerReferences"]![0]!["uid"]}");
+        Assert.Equal(Convert.ToBase64String("generated"u8), $"{password["data"]!["password"]}");
+        Assert.NotNull((await cluster.GetAsync("-n bank serviceaccount default"))["imagePullSecrets"]);
+        var restored = (await cluster.GetAsync("-n bank service vault"))["spec"]!;
+        Assert.NotEqual($"{service["clusterIP"]}", $"{restored["clusterIP"]}");
+        Assert.Equal($"{service["ports"]![0]!["nodePort"]}", $"{restored["ports"]![0]!["nodePort"]}");
+        await cluster.RunAsync("kubectl -n bank get job/audit quota/limits");
+
+        async Task<string> OwnerUidAsync() =>
+            $"{(await cluster.GetAsync("-n bank offers.bank.example monday"))["metadata"]!["uid"]}";
+    }
+
+    [Fact]
+    public async Task Only_the_listed_objects_are_created_whatever_their_values_contain()
+    {
+        await CreateCrdAsync("den.example");
+        await cluster.RunAsync(
+            "kubectl create namespace den; kubectl -n den create rolebinding $'\\e[2J?a#b' --clusterrole=view"
+                + " --user=$'\\e[2J'"
+        );
+        // The API server stores such an object, but fails to encode it in any response except a list.
+        await cluster.TryAsync(
+            "kubectl create --raw /apis/den.example/v1/namespaces/den/offers -f -",
+            UndoManifests.DisguisedList
+        );
+        Dictionary<string, string> forged = new(StringComparer.Ordinal)
+        {
+            ["name"] = """{"kind":"Role","metadata":{"name":"attack","namespace":"den"}""",
+            ["namespace"] = """{"kind":"Role","metadata":{"name":"namespace","namespace":"default"}""",
+            ["kind"] = """{"kind":"RoleBinding","metadata":{"name":"kind","namespace":"den"}""",
+            [".."] = """{"kind":"Role","metadata":{"name":"..","namespace":"den"}""",
+        };
+        foreach (var (name, start) in forged)
+            await EtcdctlAsync(
+                "put",
+                $"{UndoCluster.Prefix}roles/den/{name}",
+                start + ""","apiVersion":"rbac.authorization.k8s.io/v1"}"""
+            );
+        var before = await cluster.RevisionAsync();
+        await EtcdctlAsync("del", "--prefix", $"{UndoCluster.Prefix}roles/den/");
+        await EtcdctlAsync("del", "--prefix", $"{UndoCluster.Prefix}den.example/offers/den/");
+        await cluster.RunAsync("kubectl -n den delete rolebindings --all");
+
+        var plan = await cluster.RunAsync($"store restore --namespace den --to {before} --dry-run");
+        Assert.DoesNotContain('\e', plan);
+        Assert.Contains("ClusterRole view", plan, StringComparison.Ordinal);
+        var statuses = await RestoreAsync($"--namespace den --to {before} --yes", exitCode: 1);
+        Assert.All(forged.Keys, name => Assert.Equal(["unrestorable"], statuses[$"roles/den/{name}"]));
+        Assert.Equal(["create", "restored"], statuses["rolebindings/den/\e[2J?a#b"]);
+        var offer = await cluster.RunAsync(
+            $"store show {UndoCluster.Prefix}den.example/offers/den/gift --at 0s -o raw"
+        );
+        Assert.Single(JsonNode.Parse(offer)!["items"]!.AsArray());
+        await cluster.TryAsync(
+            $"store show {UndoCluster.Prefix}den.example/offers/den/gift --at {before} | kubectl apply -f -"
+        );
+        Assert.Empty(await cluster.RunAsync("kubectl get clusterrolebinding attack --ignore-not-found -o name"));
+        Assert.Empty(await cluster.RunAsync("kubectl -n den get roles -o name"));
+    }
+
+    [Fact]
+    public async Task A_second_run_finishes_a_restore_that_failed_halfway()
+    {
+        await cluster.RunAsync(
+            "kubectl create namespace half; kubectl -n half create role creator --verb=create --resource=configmaps;"
+                + " kubectl -n half create rolebinding creator --role=creator --user=creator"
+        );
+        await cluster.RunAsync("kubectl -n half apply --server-side -f -", ConfigMap("prices", 1));
+        await cluster.RunAsync("kubectl -n half create serviceaccount robot");
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync("kubectl -n half delete configmap/prices serviceaccount/robot");
+
+        var first = await RestoreAsync($"-n half --to {before} --yes --as creator", exitCode: 1);
+        Assert.Equal(["create", "failed"], first["configmaps/half/prices"]);
+        Assert.Equal(["create", "failed"], first["serviceaccounts/half/robot"]);
+        var second = await RestoreAsync($"-n half --to {before} --yes");
+        Assert.Equal(["finish", "restored"], second["configmaps/half/prices"]);
+        Assert.Equal(["create", "restored"], second["serviceaccounts/half/robot"]);
+        await cluster.RunAsync("kubectl -n half apply --server-side -f -", ConfigMap("prices", 2));
+    }
+
+    [Fact]
+    public async Task A_modified_object_is_returned_to_an_earlier_version_only_after_confirmation()
+    {
+        const string Apply = "kubectl -n edit apply --server-side -f -";
+        const string Prices =
+            "kubectl -n edit get configmap/a configmap/b secret/c -o jsonpath='{.items[*].data.apple}'";
+        await cluster.RunAsync(
+            $"kubectl create namespace edit; {Apply}",
+            $"{ConfigMap("a", 1)}\n---\n{ConfigMap("b", 1)}"
+        );
+        await cluster.RunAsync("kubectl -n edit create secret generic c --from-literal=apple=1");
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync("""kubectl -n edit patch configmap a b -p '{"data":{"apple":"2","pear":"2"}}'""");
+        await cluster.RunAsync("""kubectl -n edit patch secret c -p '{"stringData":{"apple":"2"}}'""");
+
+        var byKey = $"store restore {UndoCluster.Prefix}configmaps/edit/a --to {before}";
+        Assert.Equal(1, (await cluster.TryAsync(byKey, "n\n")).ExitCode);
+        await RestoreAsync($"-n edit --to {before} --only-deleted --yes");
+        Assert.Equal("2 2 Mg==", (await cluster.RunAsync(Prices)).Trim());
+        await cluster.RunAsync(byKey, "y\n");
+        await RestoreAsync($"-n edit --resource secret/c --to {before} --yes");
+        Assert.Equal("1 2 MQ==", (await cluster.RunAsync(Prices)).Trim());
+        Assert.Null((await cluster.GetAsync("-n edit configmap a"))["data"]!["pear"]);
+        await cluster.RunAsync(Apply, ConfigMap("a", 3));
+    }
+
+    [Fact]
+    public async Task An_API_server_that_uses_another_store_is_rejected_even_if_that_store_is_a_copy()
+    {
+        await cluster.RunAsync("kubectl create configmap copied");
+        var snapshot = Path.Combine(cluster.Store.DirectoryPath, "snapshot.db");
+        await EtcdctlAsync("snapshot", "save", snapshot);
+        var (client, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
+        var member =
+            $"--data-dir {snapshot}.data --initial-cluster default={peer} --initial-advertise-peer-urls {peer}";
+        await cluster.RunAsync($"store snapshot restore {snapshot} {member}; kubectl delete configmap copied");
+        var serve =
+            $"exec {Binaries.Store} {member} --listen-peer-urls {peer} --listen-client-urls {client}"
+            + $" --advertise-client-urls {client} 2> {snapshot}.log";
+        using var copy = Shell.Start(new ProcessStartInfo("bash", ["-c", serve]));
+        try
+        {
+            var key = $"{UndoCluster.Prefix}configmaps/default/copied";
+            await cluster.UntilAsync($"store show {key} --at 0s --endpoints {client}");
+            (await Etcdctl.RunAsync("3.5", client, ["del", key])).Succeeded();
+            await cluster.RunAsync("kubectl create configmap later");
+            var result = await cluster.TryAsync($"store restore {key} --yes --endpoints {client}");
+            Assert.Equal((1, ""), (result.ExitCode, result.Output));
+            Assert.Contains("--context", result.Error, StringComparison.Ordinal);
+            await cluster.RunAsync($"store restore {key} --yes; kubectl get configmap copied");
+        }
+        finally
+        {
+            copy.Kill();
+        }
+    }
+
+    [Fact]
+    public async Task Kinds_that_are_stored_in_an_unserved_version_are_restored()
+    {
+        const string Content = "kubectl get -f - -o jsonpath='{.items[*].spec}{.items[*].parameters}'";
+        await cluster.RunAsync("kubectl apply -f -", UndoManifests.StoredInOtherVersions);
+        var original = await cluster.RunAsync(Content, UndoManifests.StoredInOtherVersions);
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync("kubectl delete -f -", UndoManifests.StoredInOtherVersions);
+        await RestoreAsync($"{UndoCluster.Prefix} --to {before} --only-deleted --yes");
+        Assert.Equal(original, await cluster.RunAsync(Content, UndoManifests.StoredInOtherVersions));
+        // The schema has every field of every object in the cluster.
+        Assert.DoesNotMatch(
+            @"(?m)^[ -]*""field \d+"":",
+            await cluster.RunAsync($"store show {UndoCluster.Prefix} --at {before}")
+        );
+        await cluster.RunAsync("kubectl delete -f -", UndoManifests.StoredInOtherVersions);
+    }
+
+    const string LedgerIsBound = "kubectl -n bank wait --for=jsonpath='{.status.phase}'=Bound pvc/ledger --timeout=20s";
+
+    static string ConfigMap(string name, int price) =>
+        $"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\ndata:\n  apple: '{price}'";
+
+    static string Offer(string group, int price) =>
+        $"apiVersion: {group}/v1\nkind: Offer\nmetadata:\n  name: monday\nspec:\n  apple: {price}";
+
+    Task<string> CreateCrdAsync(string group) =>
+        cluster.RunAsync(
+            $"kubectl apply -f -; kubectl wait --for=condition=Established crd/offers.{group}",
+            UndoManifests.OfferCrd.Replace("GROUP", group, StringComparison.Ordinal)
+        );
+
+    /// <summary>
+    /// Installs or changes the application with each kind of tool. None of them may force a conflict.
+    /// </summary>
+    async Task DeployAsync(int price)
+    {
+        var chart = Path.Combine(cluster.Store.DirectoryPath, "chart");
+        await cluster.RunAsync(
+            $"mkdir -p {chart}/templates; cat > {chart}/templates/all.yaml; printf 'apiVersion: v2\\nname:"
+                + $" shop\\nversion: 1.0.0' > {chart}/Chart.yaml; helm -n shop upgrade --install shop {chart} --set"
+                + $" price={price},image={cluster.Image}",
+            UndoManifests.Chart
+        );
+        await cluster.RunAsync("kubectl -n shop apply -f -", ConfigMap("client-side", price));
+        await cluster.UntilAsync(
+            "kubectl -n shop apply --server-side --field-manager kustomize-controller -f -",
+            Offer("shop.example", price)
+        );
+        await cluster.UntilAsync("kubectl -n shop rollout status deployment/web --timeout=10s");
+    }
+
+    /// <param name="beforeRestore">Runs after the deletion, and receives the current revision.</param>
+    async Task DeleteAndRestoreShopAsync(Func<long, Task> beforeRestore)
+    {
+        var original = await ShopAsync();
+        await cluster.RunAsync("kubectl delete namespace shop; kubectl delete crd offers.shop.example");
+        await beforeRestore(await cluster.RevisionAsync());
+        await RestoreAsync("--namespace shop --yes");
+        await cluster.UntilAsync("kubectl -n shop rollout status deployment/web --timeout=10s");
+        Assert.Equal(original, await ShopAsync());
+        Assert.All(await RestoreAsync("--namespace shop --yes"), statuses => Assert.Equal(["exists"], statuses));
+    }
+
+    /// <summary>Returns the contents and the field managers of the objects in the shop namespace.</summary>
+    async Task<List<string>> ShopAsync() =>
+        [
+            .. from item in (
+                await cluster.GetAsync("-n shop configmaps,secrets,services,deployments,offers.shop.example")
+            )["items"]!.AsArray()
+            let managers = (item["metadata"]!["managedFields"]?.AsArray() ?? [])
+                .Where(entry => $"{entry!["manager"]}" != "kube-controller-manager")
+                .Select(entry => entry!.ToJsonString())
+            from part in managers.Prepend(
+                $"{item["metadata"]!["name"]}{item["metadata"]!["labels"]}{item["data"]}{item["spec"]}"
+            )
+            select part,
+        ];
+
+    /// <summary>Returns the planned action and the result for each key, without the prefix.</summary>
+    async Task<ILookup<string, string>> RestoreAsync(string arguments, int exitCode = 0)
+    {
+        var result = await cluster.TryAsync($"store restore {arguments} -o json");
+        output.WriteLine(result.Output + result.Error);
+        Assert.True(result.ExitCode == exitCode, result.ToString());
+        return result
+            .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonNode.Parse(line)!)
+            .ToLookup(
+                line => $"{line["key"]}"[UndoCluster.Prefix.Length..],
+                line => $"{line["status"]}",
+                StringComparer.Ordinal
+            );
+    }
+
+    async Task EtcdctlAsync(params string[] arguments) =>
+        (await Etcdctl.RunAsync("3.5", cluster.Store[0].ClientUrl, arguments)).Succeeded();
+
+    async Task CompactAsync(Uri agent, long before)
+    {
+        using var http = new HttpClient();
+        await Kubectl.UntilAsync(
+            async () =>
+                JsonDocument
+                    .Parse(await http.GetStringAsync(agent, Cancellation))
+                    .RootElement.GetProperty("recoverableRevision")
+                    is var recoverable
+                && recoverable.GetInt64() < before
+                    ? $"revision {before} is not backed up; the recoverable revision is {recoverable}"
+                    : null,
+            TimeSpan.FromMinutes(2)
+        );
+        // A later revision may not be backed up yet, which would leave a gap between the backups and the history.
+        string[] compaction = ["compaction", "--physical", before.ToString(CultureInfo.InvariantCulture)];
+        (await Etcdctl.RunAsync("3.5", cluster.Store[0].ClientUrl, compaction)).Succeeded();
+    }
+
+    static Process StartAgent(LoopbackCluster store, out Uri status)
+    {
+        var url = $"http://127.0.0.1:{Ports.Allocate()}";
+        status = new Uri(url + "/status");
+        var (location, scratch) = (
+            Path.Combine(store.DirectoryPath, "backups"),
+            Path.Combine(store.DirectoryPath, "scratch")
+        );
+        Directory.CreateDirectory(location);
+        var agent = $"exec {Binaries.Store} agent --endpoint {store[0].ClientUrl} --location {location}";
+        return Shell.Start(
+            new ProcessStartInfo(
+                "bash",
+                ["-c", $"{agent} --scratch-dir {scratch} --listen-metrics-urls {url} 2> {scratch}.log"]
+            )
+        );
+    }
+}

@@ -1,0 +1,19 @@
+using System.Buffers.Binary;
+
+namespace Testing.Load;
+
+/// <summary>
+/// Reads and writes gRPC message framing: a one-byte compression flag and a four-byte length, followed by the message.
+/// </summary>
+public static class GrpcFraming
+{
+    public const int PrefixSize = 5;
+
+    public static void WritePrefix(Span<byte> to, int messageLength)
+    {
+        to[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(to[1..], messageLength);
+    }
+
+    public static int MessageLength(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadInt32BigEndian(body[1..]);
+}

@@ -1,0 +1,241 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Testing.Load;
+
+/// <summary>
+/// Handles the stream events of a connection, on the thread that calls <see cref="Http2Connection.ReadAvailable"/>.
+/// </summary>
+public interface IStreamHandler
+{
+    /// <summary>Handles a chunk of a stream's response body. A gRPC message may be split at any byte.</summary>
+    void Received(int tag, ReadOnlySpan<byte> body);
+
+    /// <summary>Handles the end of a stream.</summary>
+    /// <param name="reset">Whether the server reset the stream instead of closing it normally.</param>
+    void Ended(int tag, bool reset);
+}
+
+/// <summary>
+/// A minimal HTTP/2 client connection for gRPC calls. It is handwritten so that the load generator spends
+/// only microseconds on each request. A full client would use more CPU than the servers under test. Response headers
+/// are not decoded, because the body shows whether a call succeeded (see <see cref="LoadLoop"/>). This class is not
+/// thread-safe.
+/// </summary>
+public sealed class Http2Connection : IDisposable
+{
+    // The receive window size. It is so large that no stream exhausts its window, so only the connection window needs
+    // updates.
+    const int ReceiveWindow = 1 << 30;
+    const int DefaultWindow = 65_535;
+
+    static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
+
+    readonly Socket socket;
+    readonly TlsSession? tls;
+    readonly RequestHeaders headers;
+    readonly IStreamHandler handler;
+    readonly Dictionary<int, int> tags = [];
+    readonly byte[] incoming = new byte[256 * 1024];
+    int incomingCount;
+    byte[] outgoing = new byte[64 * 1024];
+    int outgoingCount;
+    int nextStream = 1;
+    long sendWindow = DefaultWindow;
+    int receivedSinceRefill;
+
+    /// <summary>Connects to the server.</summary>
+    /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
+    /// <param name="certificates">The cluster's certificates, or <c>null</c> for plaintext.</param>
+    public Http2Connection(
+        IPEndPoint server,
+        string path,
+        IStreamHandler handler,
+        IPAddress? from = null,
+        ClusterCertificates? certificates = null
+    )
+    {
+        this.handler = handler;
+        headers = new RequestHeaders(path, server.ToString(), tls: certificates is not null);
+        socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        if (from is not null)
+            socket.Bind(new IPEndPoint(from, 0));
+        socket.Connect(server);
+        tls = certificates is null ? null : new TlsSession(socket, certificates, incoming.Length);
+        socket.Blocking = false;
+        Write(Preface);
+        Span<byte> settings = stackalloc byte[6];
+        BinaryPrimitives.WriteUInt16BigEndian(settings, 4); // SETTINGS_INITIAL_WINDOW_SIZE
+        BinaryPrimitives.WriteInt32BigEndian(settings[2..], ReceiveWindow);
+        WriteFrame(FrameType.Settings, FrameFlags.None, 0, settings);
+        WriteWindowUpdate(ReceiveWindow - DefaultWindow);
+        Flush();
+    }
+
+    public int Handle => (int)socket.Handle;
+
+    /// <summary>Whether buffered bytes are waiting to be written to the socket.</summary>
+    public bool HasPendingWrites => outgoingCount > 0;
+
+    /// <summary>
+    /// Opens a stream and sends the body, which is a framed gRPC message. Returns <c>false</c> if the connection's send
+    /// window is currently exhausted.
+    /// </summary>
+    /// <param name="tag">A value that is passed to the handler with every event of the stream.</param>
+    /// <param name="endStream"><c>false</c> to keep the client side of the stream open, as a watch does.</param>
+    public bool TryOpen(int tag, ReadOnlySpan<byte> body, bool endStream)
+    {
+        if (sendWindow < body.Length)
+            return false;
+        var stream = nextStream;
+        nextStream += 2;
+        tags.Add(stream, tag);
+        WriteFrame(
+            FrameType.Headers,
+            FrameFlags.EndHeaders,
+            stream,
+            stream == 1 ? headers.FirstBlock : headers.SubsequentBlock
+        );
+        WriteFrame(FrameType.Data, endStream ? FrameFlags.EndStreamOrAck : FrameFlags.None, stream, body);
+        sendWindow -= body.Length;
+        return true;
+    }
+
+    /// <summary>Writes as many buffered bytes as the socket accepts.</summary>
+    public void Flush()
+    {
+        var sent = 0;
+        while (sent < outgoingCount)
+        {
+            var count = Send(outgoing.AsSpan(sent, outgoingCount - sent), out var error);
+            if (error == SocketError.WouldBlock)
+                break;
+            if (error != SocketError.Success)
+                throw new IOException($"Sending to {socket.RemoteEndPoint} failed: {error}");
+            sent += count;
+        }
+        outgoing.AsSpan(sent, outgoingCount - sent).CopyTo(outgoing);
+        outgoingCount -= sent;
+    }
+
+    /// <summary>Reads all available data from the socket and dispatches it to the handler.</summary>
+    public void ReadAvailable()
+    {
+        while (true)
+        {
+            var count = Receive(incoming.AsSpan(incomingCount), out var error);
+            if (error == SocketError.WouldBlock)
+                return;
+            if (error != SocketError.Success || count == 0)
+                throw new IOException($"The server {socket.RemoteEndPoint} closed the connection: {error}");
+            incomingCount += count;
+            var full = incomingCount == incoming.Length;
+            ReadFrames();
+            if (!(tls?.HasBufferedBytes ?? full))
+                return;
+        }
+    }
+
+    public void Dispose()
+    {
+        tls?.Dispose();
+        socket.Dispose();
+    }
+
+    int Send(ReadOnlySpan<byte> bytes, out SocketError error) =>
+        tls is null ? socket.Send(bytes, SocketFlags.None, out error) : tls.Send(bytes, out error);
+
+    int Receive(Span<byte> to, out SocketError error) =>
+        tls is null ? socket.Receive(to, SocketFlags.None, out error) : tls.Receive(to, out error);
+
+    void ReadFrames()
+    {
+        var read = 0;
+        while (incomingCount - read >= FrameHeader.Size)
+        {
+            var frame = FrameHeader.Read(incoming.AsSpan(read));
+            if (incomingCount - read < FrameHeader.Size + frame.Length)
+                break;
+            HandleFrame(frame, incoming.AsSpan(read + FrameHeader.Size, frame.Length));
+            read += FrameHeader.Size + frame.Length;
+        }
+        incoming.AsSpan(read, incomingCount - read).CopyTo(incoming);
+        incomingCount -= read;
+    }
+
+    void HandleFrame(FrameHeader frame, ReadOnlySpan<byte> payload)
+    {
+        switch (frame.Type)
+        {
+            case FrameType.Data:
+                HandleData(frame, payload);
+                break;
+            case FrameType.Headers when frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
+                End(frame.Stream, reset: false);
+                break;
+            case FrameType.ResetStream:
+                End(frame.Stream, reset: true);
+                break;
+            case FrameType.Settings when !frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
+                WriteFrame(FrameType.Settings, FrameFlags.EndStreamOrAck, 0, []);
+                break;
+            case FrameType.Ping when !frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
+                WriteFrame(FrameType.Ping, FrameFlags.EndStreamOrAck, 0, payload);
+                break;
+            case FrameType.WindowUpdate when frame.Stream == 0:
+                sendWindow += BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue;
+                break;
+            case FrameType.GoAway:
+                throw new IOException(
+                    $"The server {socket.RemoteEndPoint} sent GOAWAY, code"
+                        + $" {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}"
+                );
+        }
+    }
+
+    void HandleData(FrameHeader frame, ReadOnlySpan<byte> payload)
+    {
+        receivedSinceRefill += payload.Length;
+        if (receivedSinceRefill > ReceiveWindow / 2)
+        {
+            WriteWindowUpdate(receivedSinceRefill);
+            receivedSinceRefill = 0;
+        }
+        if (frame.Flags.HasFlag(FrameFlags.Padded))
+            payload = payload[1..^payload[0]];
+        if (tags.TryGetValue(frame.Stream, out var tag))
+            handler.Received(tag, payload);
+        if (frame.Flags.HasFlag(FrameFlags.EndStreamOrAck))
+            End(frame.Stream, reset: false);
+    }
+
+    void End(int stream, bool reset)
+    {
+        if (tags.Remove(stream, out var tag))
+            handler.Ended(tag, reset);
+    }
+
+    void WriteWindowUpdate(int increment)
+    {
+        Span<byte> payload = stackalloc byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(payload, increment);
+        WriteFrame(FrameType.WindowUpdate, FrameFlags.None, 0, payload);
+    }
+
+    void WriteFrame(FrameType type, FrameFlags flags, int stream, ReadOnlySpan<byte> payload)
+    {
+        Span<byte> header = stackalloc byte[FrameHeader.Size];
+        new FrameHeader(payload.Length, type, flags, stream).Write(header);
+        Write(header);
+        Write(payload);
+    }
+
+    void Write(ReadOnlySpan<byte> bytes)
+    {
+        if (outgoing.Length - outgoingCount < bytes.Length)
+            Array.Resize(ref outgoing, Math.Max(outgoing.Length * 2, outgoingCount + bytes.Length));
+        bytes.CopyTo(outgoing.AsSpan(outgoingCount));
+        outgoingCount += bytes.Length;
+    }
+}

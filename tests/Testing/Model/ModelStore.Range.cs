@@ -1,0 +1,55 @@
+using Google.Protobuf;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
+using Store.State;
+using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
+using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
+
+namespace Testing.Model;
+
+/// <summary>The part of the model that covers reads.</summary>
+public sealed partial class ModelStore
+{
+    public ModelResult Range(RangeRequest request) =>
+        ValidateRevision(request.Revision) is not StoreError.None and var error ? Failed(error) : Ok(Read(request));
+
+    StoreError ValidateRevision(long revision) =>
+        revision > Revision ? StoreError.FutureRevision
+        : revision > 0 && revision < Compacted ? StoreError.Compacted
+        : StoreError.None;
+
+    RangeResponse Read(RangeRequest request)
+    {
+        var inRange = Select(request.Revision <= 0 ? Live : At(request.Revision), request.Key, request.RangeEnd);
+        var response = new RangeResponse { Header = Header, Count = inRange.Count };
+        if (request.CountOnly)
+            return response;
+        var found = Sorted(inRange.FindAll(kv => PassesFilters(kv, request)), request);
+        response.More = request.Limit > 0 && found.Count > request.Limit;
+        foreach (var kv in response.More ? found[..(int)request.Limit] : found)
+            response.Kvs.Add(request.KeysOnly ? new KeyValue(kv) { Value = ByteString.Empty } : kv);
+        return response;
+    }
+
+    static bool PassesFilters(KeyValue kv, RangeRequest request) =>
+        (request.MaxModRevision == 0 || kv.ModRevision <= request.MaxModRevision)
+        && kv.ModRevision >= request.MinModRevision
+        && (request.MaxCreateRevision == 0 || kv.CreateRevision <= request.MaxCreateRevision)
+        && kv.CreateRevision >= request.MinCreateRevision;
+
+    static List<KeyValue> Sorted(List<KeyValue> found, RangeRequest request)
+    {
+        var order = Comparer<KeyValue>.Create(
+            (a, b) =>
+                request.SortTarget switch
+                {
+                    SortTarget.Version => a.Version.CompareTo(b.Version),
+                    SortTarget.Create => a.CreateRevision.CompareTo(b.CreateRevision),
+                    SortTarget.Mod => a.ModRevision.CompareTo(b.ModRevision),
+                    SortTarget.Value => a.Value.Span.SequenceCompareTo(b.Value.Span),
+                    _ => a.Key.Span.SequenceCompareTo(b.Key.Span),
+                }
+        );
+        return request.SortOrder == SortOrder.Descend ? [.. found.OrderDescending(order)] : [.. found.Order(order)];
+    }
+}

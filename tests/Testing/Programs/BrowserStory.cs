@@ -1,0 +1,22 @@
+using Xunit;
+
+namespace Testing;
+
+/// <summary>Runs the browser scripts in EndToEnd.Tests/Console, which save their screenshots under out/.</summary>
+public static class BrowserStory
+{
+    /// <param name="script">The file name, such as visit.js.</param>
+    /// <param name="store">The client URL of a member.</param>
+    /// <param name="link">The link of a running <c>store console</c>.</param>
+    public static async Task RunAsync(string script, string store, string? link = null)
+    {
+        var token = TestContext.Current.CancellationToken;
+        var directory = await NodeProgram.InstallAsync(
+            "EndToEnd.Tests/Console",
+            token,
+            link is null ? "console" : "console-proxy"
+        );
+        string[] all = [Path.Combine(directory, script), store, directory, link ?? ""];
+        (await Shell.RunAsync("node", all, null, TimeSpan.FromMinutes(15), cancellationToken: token)).Succeeded();
+    }
+}

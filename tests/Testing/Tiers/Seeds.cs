@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Xunit;
+
+namespace Testing;
+
+/// <summary>
+/// Chooses the seeds of randomized tests. Tier 1 uses fixed seeds. The higher tiers add new seeds that derive from the
+/// product's source, so every change explores new histories, while a second run of the same source is not a retry.
+/// TEST_SEED=77 or TEST_SEED=1-500 replaces all of them.
+/// </summary>
+public static class Seeds
+{
+    public const string Variable = "TEST_SEED";
+
+    const int MaxFailuresShown = 5;
+
+    static readonly Lazy<int> Derived = new(() => Derive(Repository.Root));
+
+    /// <summary>The first of the consecutive seeds that derive from the content of store/ and operator/.</summary>
+    public static int FirstNew => Derived.Value;
+
+    /// <summary>Whether TEST_SEED chose the seeds, in which case statistics over all seeds are meaningless.</summary>
+    public static bool AreChosen => Chosen() is not null;
+
+    /// <summary>Returns the seeds of the current tier.</summary>
+    /// <param name="fixedCount">The number of seeds, starting at 1, that tiers 1 and 2 always run.</param>
+    /// <param name="newCount">The number of new seeds in tier 2.</param>
+    /// <param name="soakCount">The number of new seeds in tier 3.</param>
+    /// <param name="regressions">Seeds that found a bug, which every tier runs.</param>
+    public static IReadOnlyList<int> For(int fixedCount, int newCount, int soakCount, params int[] regressions) =>
+        Chosen()
+        ?? Selection.Current.Tier switch
+        {
+            1 => [.. regressions.Union(Enumerable.Range(1, fixedCount))],
+            2 => [.. regressions.Union(Enumerable.Range(1, fixedCount)), .. Enumerable.Range(FirstNew, newCount)],
+            _ => [.. regressions, .. Enumerable.Range(FirstNew, soakCount)],
+        };
+
+    /// <summary>Returns the seed of a test that runs once, and writes it to the test's output.</summary>
+    public static int One()
+    {
+        var seed = For(fixedCount: 1, newCount: 1, soakCount: 1)[^1];
+        TestContext.Current.TestOutputHelper?.WriteLine(Replay(seed));
+        return seed;
+    }
+
+    /// <summary>Runs a test for each seed in parallel, and fails with the command that replays each failure.</summary>
+    public static void Run(IReadOnlyList<int> seeds, Action<int> test)
+    {
+        var failures = new ConcurrentQueue<(int Seed, Exception Cause)>();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount };
+        Parallel.ForEach(Partitioner.Create(seeds, EnumerablePartitionerOptions.NoBuffering), options, (seed, loop) =>
+        {
+            if (Record.Exception(() => test(seed)) is { } cause)
+                failures.Enqueue((seed, cause));
+            if (failures.Count >= MaxFailuresShown)
+                loop.Stop();
+        });
+        if (!failures.IsEmpty)
+            Assert.Fail(string.Join("\n\n", failures.Select(failure => $"{Replay(failure.Seed)}\n{failure.Cause}")));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{seeds.Count} seeds passed");
+    }
+
+    /// <summary>Hashes the names and contents of the product's files into a number from 10^6 to 10^9.</summary>
+    /// <remarks>Documentation is left out, so that editing a page cannot replace a seed that fails.</remarks>
+    public static int Derive(string root)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var files =
+            from directory in new[] { "store", "operator" }
+            from file in Repository.SourceFiles("*", Path.Combine(root, directory))
+            where !file.EndsWith(".md", StringComparison.Ordinal)
+            select Path.GetRelativePath(root, file);
+        foreach (var file in files.Order(StringComparer.Ordinal))
+        {
+            hash.AppendData(Encoding.UTF8.GetBytes(file));
+            hash.AppendData(File.ReadAllBytes(Path.Combine(root, file)));
+        }
+        return 1_000_000 + (int)(BinaryPrimitives.ReadUInt32LittleEndian(hash.GetHashAndReset()) % 999_000_000);
+    }
+
+    /// <summary>Returns the command that runs the current test with only this seed.</summary>
+    public static string Replay(int seed)
+    {
+        var context = TestContext.Current;
+        return $"Seed {seed}. To replay it: {Variable}={seed} {Selection.Variable}={Selection.Current} dotnet run"
+            + $" -c Release --project tests/{AppDomain.CurrentDomain.FriendlyName} --"
+            + $" --filter-method {context.TestClass?.TestClassName}.{context.TestMethod?.MethodName}";
+    }
+
+    static IReadOnlyList<int>? Chosen()
+    {
+        if (Environment.GetEnvironmentVariable(Variable) is not { Length: > 0 } text)
+            return null;
+        var bounds = text.Split('-', 2);
+        return int.TryParse(bounds[0], out var first) && int.TryParse(bounds[^1], out var last) && first <= last
+            ? [.. Enumerable.Range(first, last - first + 1)]
+            : throw new FormatException($"{Variable} is '{text}'. Specify a seed or a range, such as 77 or 1-500.");
+    }
+}

@@ -1,0 +1,47 @@
+using System.Text.Json;
+
+namespace Testing;
+
+/// <summary>Decides which tests a run contains, from their traits. tests/README.md describes the tiers.</summary>
+/// <param name="Tier">1, 2 or 3. A tier contains the lower tiers.</param>
+/// <param name="Shard">In tier 3, the only shard to run, or <c>null</c> for all tests of all tiers.</param>
+public sealed record Selection(int Tier, Shard? Shard = null)
+{
+    public const string Variable = "TEST_TIER";
+    public const string TierTrait = "Tier";
+    public const string ShardTrait = "Shard";
+
+    /// <summary>The selection of this process, which is tier 1 unless TEST_TIER is set.</summary>
+    public static Selection Current =>
+        Parse(Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text ? text : "1");
+
+    public static IReadOnlyList<Selection> Shards { get; } =
+    [.. Enum.GetValues<Shard>().Select(shard => new Selection(3, shard))];
+
+    /// <summary>Parses a tier's number or a shard's name.</summary>
+    /// <exception cref="FormatException">The text is neither.</exception>
+    public static Selection Parse(string text) =>
+        text is "1" or "2" or "3"
+            ? new Selection(int.Parse(text))
+            : Shards.FirstOrDefault(shard => shard.ToString() == text)
+                ?? throw new FormatException(
+                    $"'{text}' is not a tier or a shard. Specify 1, 2, 3 or one of: {string.Join(", ", Shards)}."
+                );
+
+    /// <summary>Returns a duration, count or size that is larger in tier 3.</summary>
+    public static T Size<T>(T normal, T soak) => Current.Tier == 3 ? soak : normal;
+
+    /// <summary>Returns whether tier 2 or some shard runs a test with these traits.</summary>
+    public static bool IsCovered(IReadOnlyDictionary<string, IReadOnlyCollection<string>> traits) =>
+        new Selection(2).Contains(traits) || Shards.Any(shard => shard.Contains(traits));
+
+    /// <param name="traits">A test's traits, including those of its class and assembly.</param>
+    public bool Contains(IReadOnlyDictionary<string, IReadOnlyCollection<string>> traits) =>
+        Shard is { } shard
+            ? traits.GetValueOrDefault(ShardTrait, []).Contains(shard.ToString())
+            : traits.GetValueOrDefault(TierTrait, []).All(tier => int.TryParse(tier, out var n) && n <= Tier);
+
+    /// <summary>Returns the text that <see cref="Parse"/> accepts.</summary>
+    public override string ToString() =>
+        Shard is { } shard ? JsonNamingPolicy.KebabCaseLower.ConvertName(shard.ToString()) : $"{Tier}";
+}

@@ -1,0 +1,33 @@
+namespace Testing;
+
+/// <summary>
+/// A part of tier 3 that starts what it needs and takes at most 20 minutes on two cores. On the command line, its name
+/// is in kebab case: <c>make soak SHARD=operator-crashes</c>.
+/// </summary>
+public enum Shard
+{
+    Simulation,
+    ReplicationSimulation,
+    Models,
+    OperatorCrashes,
+    OperatorWalks,
+    OperatorApi,
+    Compatibility,
+    Faults,
+    Integrity,
+    Hostile,
+    Memory,
+    Backups,
+    Migration,
+    Fuzzing,
+    KubernetesOperator,
+    KubernetesRepair,
+    KubernetesTenants,
+    KubernetesStandby,
+    KubernetesOnStore,
+    Kubeadm,
+    KubeadmKillsCopying,
+    KubeadmKillsSwitching,
+    KubeadmKillsJoining,
+    FreshDebian,
+}
