@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Microsoft.AspNetCore.Http;
 
 namespace Store.Rpc.FlowControl;
 
@@ -15,6 +16,13 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
     /// requests are waiting for that limiter. If this property is <c>null</c>, the timeout always applies.
     /// </summary>
     public FairLimiter? Limiter { get; init; }
+
+    /// <summary>The request to check for a disconnect after each flush, for callers that pass no token.</summary>
+    /// <remarks>
+    /// Kestrel completes every flush of an aborted HTTP/2 stream at once and successfully. Without this check, a large
+    /// response would be encoded to its end without ever yielding its thread.
+    /// </remarks>
+    public HttpContext? Request { get; init; }
 
     /// <summary>Flushes the writer. Returns <c>false</c> if the client has disconnected.</summary>
     /// <exception cref="SendTimeoutException">The client did not read the data in time.</exception>
@@ -47,14 +55,17 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
     }
 
     ValueTask<bool> CompleteFlushAsync(ValueTask<FlushResult> flush) =>
-        flush.IsCompletedSuccessfully ? new(!flush.Result.IsCompleted) : WaitAsync(flush);
+        flush.IsCompletedSuccessfully ? new(IsConnected(flush.Result)) : WaitAsync(flush);
 
     async ValueTask<bool> WaitAsync(ValueTask<FlushResult> flush)
     {
         var task = flush.AsTask();
         await WaitAsync(task);
-        return !(await task).IsCompleted;
+        return IsConnected(await task);
     }
+
+    bool IsConnected(FlushResult flushed) =>
+        !flushed.IsCompleted && Request is not { RequestAborted.IsCancellationRequested: true };
 
     async Task WaitAsync(Task write)
     {

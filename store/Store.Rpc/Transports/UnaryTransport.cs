@@ -19,7 +19,8 @@ namespace Store.Rpc.Transports;
 /// </remarks>
 sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
 {
-    readonly Func<RpcCall, RpcResult, ValueTask> send = (call, response) => SendAsync(call, response, timeout);
+    readonly Func<RpcCall, RpcResult, ValueTask> send = (call, response) =>
+        SendAsync(call, response, timeout with { Request = call.Http });
 
     public async Task ServeAsync(RpcCall call)
     {
@@ -52,8 +53,8 @@ sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
             await encoded.WriteAsync(writer, timeout);
         else
             response.Message!.WriteTo((IBufferWriter<byte>)writer);
-        if (size > EncodedResponse.FlushBytes)
-            await timeout.FlushAsync(writer);
+        if (size > EncodedResponse.FlushBytes && !await timeout.FlushAsync(writer))
+            call.Aborted.ThrowIfCancellationRequested();
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
     }
 }

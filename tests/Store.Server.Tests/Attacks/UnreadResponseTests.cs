@@ -59,6 +59,28 @@ public sealed class UnreadResponseTests
         await WaitForAbortedResponseAsync(store);
     }
 
+    /// <summary>Encoding them anyway would occupy the thread pool, and stall all other clients for seconds.</summary>
+    [Fact]
+    public async Task The_unread_responses_of_a_closed_connection_are_not_encoded_to_their_end()
+    {
+        const int Requests = 100;
+        await using var store = await MemberProcess.StartSingleAsync();
+        for (var key = 0; key < 60; key++)
+            await PutAsync(store.Channel, $"{key}");
+        using var http = TlsClientTests.Http(null);
+        var responses = Enumerable.Range(0, Requests).Select(_ => RequestAllKeysAsync(http, store)).ToList();
+        await Task.WhenAny(responses);
+        await Wait.UntilAsync(async () => await CountRangesAsync(store, "grpc_server_started_total") == Requests);
+
+        var before = store.Cpu();
+        http.Dispose();
+        foreach (var response in responses.Where(each => each.IsCompletedSuccessfully))
+            (await response).Dispose();
+        await Wait.UntilAsync(async () => await CountRangesAsync(store, "grpc_server_handled_total") == Requests);
+        Assert.InRange(store.Cpu() - before, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        Assert.Equal(0, await CountRangesAsync(store, "grpc_server_handled_total", "\"OK\""));
+    }
+
     [Theory]
     [InlineData("Leader")]
     [InlineData("Observe")]
@@ -154,6 +176,28 @@ public sealed class UnreadResponseTests
         while (seen.Count < sizes.Length && await watch.ResponseStream.MoveNext(Token))
             seen.AddRange(watch.ResponseStream.Current.Events.Select(change => change.Kv.Value.Length));
         Assert.Equal(sizes, seen);
+    }
+
+    static async Task<HttpResponseMessage> RequestAllKeysAsync(HttpClient http, MemberProcess store)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.ClientUrl}/etcdserverpb.KV/Range")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent([0, 0, 0, 0, 6, 0x0a, 1, 0, 0x12, 1, 0]),
+        };
+        request.Content.Headers.ContentType = new("application/grpc");
+        return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token);
+    }
+
+    static async Task<int> CountRangesAsync(MemberProcess store, string metric, string label = "")
+    {
+        using var http = new HttpClient();
+        string[] parts = [metric + "{", "\"Range\"", label];
+        return (await http.GetStringAsync(store.ClientUrl + "/metrics", Token))
+            .Split('\n')
+            .Where(line => parts.All(line.Contains))
+            .Sum(line => int.Parse(line.Split(' ')[^1]));
     }
 
     static async Task PutAsync(GrpcChannel channel, string key, int size = ValueBytes) =>
