@@ -1,4 +1,3 @@
-using CsCheck;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -13,10 +12,10 @@ namespace Operator.Tests;
 
 /// <summary>
 /// Checks the invariants that every step must satisfy, for random combinations of member states, operations, quorum and
-/// spec changes. A failure prints the CsCheck seed. Set CsCheck_Seed to replay it, or CsCheck_Iter to run more
-/// iterations.
+/// spec changes.
 /// </summary>
 [Tier2]
+[AlsoInSoak(Shard.OperatorWalks)]
 public sealed class InvariantTests
 {
     sealed record TestCase(
@@ -34,120 +33,103 @@ public sealed class InvariantTests
 
     static readonly string?[] OperationKinds = [null, null, Operations.Add, Operations.Remove];
 
-    static readonly Gen<TestCase> TestCases =
-        from members in Gen.Int[1, 7]
-        from wanted in Gen.Int[0, 3].Select(half => 2 * half + 1)
-        from leader in Gen.Int[1, 7]
-        from states in Gen.Int[0, 15].Array[7]
-        from ages in Gen.Int[0, 300].Array[7]
-        from operation in Gen.Int[0, OperationKinds.Length - 1].Select(index => OperationKinds[index])
-        from about in Gen.Int[1, 8]
-        from flags in Gen.Bool.Array[4]
-        select new TestCase(
-            members,
-            wanted,
-            leader,
-            states,
-            ages,
-            operation,
-            about,
-            flags[0] || flags[1],
-            flags[2],
-            flags[3]
+    static TestCase Generate(Random random) =>
+        new(
+            Members: random.Next(1, 8),
+            DesiredMembers: 2 * random.Next(4) + 1,
+            Leader: random.Next(1, 8),
+            States: [.. Enumerable.Range(0, 7).Select(_ => random.Next(16))],
+            Ages: [.. Enumerable.Range(0, 7).Select(_ => random.Next(301))],
+            Operation: OperationKinds[random.Next(OperationKinds.Length)],
+            OperationMember: random.Next(1, 9),
+            Quorum: random.Next(4) != 0,
+            Heals: random.Next(2) == 0,
+            NewImage: random.Next(2) == 0
         );
+
+    static void ForEachCase(Action<TestCase> check) =>
+        Seeds.Run(Seeds.For(fixedCount: 200, newCount: 500, soakCount: 5_000), seed => check(Generate(new(seed))));
 
     [Fact]
     public void Every_step_makes_a_single_change_and_preserves_quorum() =>
-        TestCases.Sample(
-            testCase =>
+        ForEachCase(testCase =>
+        {
+            var diagnosis = Planner.Diagnose(View(testCase));
+            var step = Planner.Decide(diagnosis).Step;
+            // Membership changes require a member list that was read from the store.
+            if (step is AddLearner or Promote or RemoveMember or MoveLeader)
+                Assert.NotNull(diagnosis.View.Membership);
+            switch (step)
             {
-                var diagnosis = Planner.Diagnose(View(testCase));
-                var step = Planner.Decide(diagnosis).Step;
-                // Membership changes require a member list that was read from the store.
-                if (step is AddLearner or Promote or RemoveMember or MoveLeader)
-                    Assert.NotNull(diagnosis.View.Membership);
-                switch (step)
-                {
-                    case RemoveMember remove:
-                        AssertRemoval(diagnosis, remove);
-                        break;
-                    case AddLearner:
-                        AssertAddition(diagnosis);
-                        break;
-                    case Promote promote:
-                        AssertPromotion(diagnosis, promote);
-                        break;
-                    case Step.DeletePod delete:
-                        AssertRestart(diagnosis, delete);
-                        break;
-                    case Step.DeleteClaim delete:
-                        AssertClaimDeletion(diagnosis, delete);
-                        break;
-                    case Step.StartOperation start:
-                        AssertOperationStart(diagnosis, start);
-                        break;
-                    case Step.StartRemoval:
-                        Assert.True(diagnosis.Operation is null or { Kind: Operations.Add });
-                        break;
-                    case Step.Apply { Object: V1StatefulSet set }:
-                        AssertTemplate(diagnosis, set);
-                        break;
-                }
-            },
-            iter: 5_000
-        );
+                case RemoveMember remove:
+                    AssertRemoval(diagnosis, remove);
+                    break;
+                case AddLearner:
+                    AssertAddition(diagnosis);
+                    break;
+                case Promote promote:
+                    AssertPromotion(diagnosis, promote);
+                    break;
+                case Step.DeletePod delete:
+                    AssertRestart(diagnosis, delete);
+                    break;
+                case Step.DeleteClaim delete:
+                    AssertClaimDeletion(diagnosis, delete);
+                    break;
+                case Step.StartOperation start:
+                    AssertOperationStart(diagnosis, start);
+                    break;
+                case Step.StartRemoval:
+                    Assert.True(diagnosis.Operation is null or { Kind: Operations.Add });
+                    break;
+                case Step.Apply { Object: V1StatefulSet set }:
+                    AssertTemplate(diagnosis, set);
+                    break;
+            }
+        });
 
     [Fact]
     public void Planning_and_status_reporting_are_deterministic() =>
-        TestCases.Sample(
-            testCase =>
-            {
-                var (first, second) = (Planner.Diagnose(View(testCase)), Planner.Diagnose(View(testCase)));
-                var (one, other) = (Planner.Decide(first), Planner.Decide(second));
-                Assert.Equal(one.Rule, other.Rule);
-                Assert.Equal(one.Step?.GetType(), other.Step?.GetType());
-                Assert.Equal(
-                    KubernetesJson.Serialize(StatusReport.Build(first, one, null)),
-                    KubernetesJson.Serialize(StatusReport.Build(second, other, null))
-                );
-            },
-            iter: 3_000
-        );
+        ForEachCase(testCase =>
+        {
+            var (first, second) = (Planner.Diagnose(View(testCase)), Planner.Diagnose(View(testCase)));
+            var (one, other) = (Planner.Decide(first), Planner.Decide(second));
+            Assert.Equal(one.Rule, other.Rule);
+            Assert.Equal(one.Step?.GetType(), other.Step?.GetType());
+            Assert.Equal(
+                KubernetesJson.Serialize(StatusReport.Build(first, one, null)),
+                KubernetesJson.Serialize(StatusReport.Build(second, other, null))
+            );
+        });
 
     [Fact]
     public void A_status_that_was_just_written_is_not_written_again() =>
-        TestCases.Sample(
-            testCase =>
-            {
-                var view = View(testCase);
-                var diagnosis = Planner.Diagnose(view);
-                var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), null);
-                var again = Planner.Diagnose(view with { Cluster = view.Cluster with { Status = status } });
-                Assert.Equal(
-                    KubernetesJson.Serialize(status),
-                    KubernetesJson.Serialize(StatusReport.Build(again, Planner.Decide(again), null))
-                );
-            },
-            iter: 3_000
-        );
+        ForEachCase(testCase =>
+        {
+            var view = View(testCase);
+            var diagnosis = Planner.Diagnose(view);
+            var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), null);
+            var again = Planner.Diagnose(view with { Cluster = view.Cluster with { Status = status } });
+            Assert.Equal(
+                KubernetesJson.Serialize(status),
+                KubernetesJson.Serialize(StatusReport.Build(again, Planner.Decide(again), null))
+            );
+        });
 
     [Fact]
     public void A_member_with_a_different_cluster_ID_halts_all_steps() =>
-        TestCases.Sample(
-            testCase =>
-            {
-                var view = View(testCase);
-                if (view.Reports.Count == 0)
-                    return;
-                var (name, report) = view.Reports.First();
-                var reports = view.Reports.ToDictionary(
-                    pair => pair.Key,
-                    pair => pair.Key == name ? report with { ClusterId = "beef" } : pair.Value
-                );
-                Assert.Null(Planner.Decide(Planner.Diagnose(view with { Reports = reports })).Step);
-            },
-            iter: 3_000
-        );
+        ForEachCase(testCase =>
+        {
+            var view = View(testCase);
+            if (view.Reports.Count == 0)
+                return;
+            var (name, report) = view.Reports.First();
+            var reports = view.Reports.ToDictionary(
+                pair => pair.Key,
+                pair => pair.Key == name ? report with { ClusterId = "beef" } : pair.Value
+            );
+            Assert.Null(Planner.Decide(Planner.Diagnose(view with { Reports = reports })).Step);
+        });
 
     /// <summary>
     /// Checks that epochs do not overlap and that a restore destroys nothing before it succeeds. As long as members of
@@ -156,50 +138,47 @@ public sealed class InvariantTests
     /// </summary>
     [Fact]
     public void A_new_epoch_starts_only_after_the_previous_members_stop_and_retains_their_volumes() =>
-        TestCases.Sample(
-            testCase =>
+        ForEachCase(testCase =>
+        {
+            var view = View(testCase);
+            var restoration = new RestorationStatus
             {
-                var view = View(testCase);
-                var restoration = new RestorationStatus
-                {
-                    Name = "back",
-                    Uid = "uid-9",
-                    RetiredThrough = testCase.Members,
-                    Retired = [.. view.Claims.Select(claim => claim.Metadata.Name["data-".Length..^2])],
-                };
-                var status = view.Status with
-                {
-                    ClusterToken = "uid-9",
-                    Epoch = 2,
-                    Restoration = restoration,
-                    Restore = new RestoreSpec(),
-                    ClusterId = null,
-                    BootstrappedAt = null,
-                    Operation = null,
-                };
-                var cluster = view.Cluster with { Status = status };
-                // The operator does not query members of a previous epoch.
-                var step = Planner
-                    .Decide(
-                        Planner.Diagnose(
-                            view with
-                            {
-                                Cluster = cluster,
-                                Services = [PeerService.Build(cluster), ClientService.Build(cluster)],
-                                Secrets = [.. view.Secrets.Select(secret => WithToken(secret, status.ClusterToken))],
-                                Membership = null,
-                                Reports = new Dictionary<MemberName, MemberReport>(),
-                            }
-                        )
+                Name = "back",
+                Uid = "uid-9",
+                RetiredThrough = testCase.Members,
+                Retired = [.. view.Claims.Select(claim => claim.Metadata.Name["data-".Length..^2])],
+            };
+            var status = view.Status with
+            {
+                ClusterToken = "uid-9",
+                Epoch = 2,
+                Restoration = restoration,
+                Restore = new RestoreSpec(),
+                ClusterId = null,
+                BootstrappedAt = null,
+                Operation = null,
+            };
+            var cluster = view.Cluster with { Status = status };
+            // The operator does not query members of a previous epoch.
+            var step = Planner
+                .Decide(
+                    Planner.Diagnose(
+                        view with
+                        {
+                            Cluster = cluster,
+                            Services = [PeerService.Build(cluster), ClientService.Build(cluster)],
+                            Secrets = [.. view.Secrets.Select(secret => WithToken(secret, status.ClusterToken))],
+                            Membership = null,
+                            Reports = new Dictionary<MemberName, MemberReport>(),
+                        }
                     )
-                    .Step;
-                if (view.StatefulSets.Count + view.Pods.Count > 0)
-                    Assert.True(step is null or Step.DeleteStatefulSet or Step.DeletePod { Force: true }, $"{step}");
-                else
-                    Assert.True(Assert.IsType<Step.StartOperation>(step).Member.Number > testCase.Members);
-            },
-            iter: 3_000
-        );
+                )
+                .Step;
+            if (view.StatefulSets.Count + view.Pods.Count > 0)
+                Assert.True(step is null or Step.DeleteStatefulSet or Step.DeletePod { Force: true }, $"{step}");
+            else
+                Assert.True(Assert.IsType<Step.StartOperation>(step).Member.Number > testCase.Members);
+        });
 
     /// <summary>
     /// Returns a copy of the Secret with the given cluster token. Certificates are reused in a new epoch, and the
