@@ -408,17 +408,11 @@ sealed class SpecWalk : IWalk
         var fresh = FreshCluster.Of(CrdAdmission.WithDefaults(this.spec!), VolumeSizeForQuota(spec));
         if (!fresh.Ready)
         {
-            // An existing cluster keeps serving with the previous root password.
-            if (Condition(cluster, ConditionTypes.AuthReady).Status == "False")
-                ready = Condition(cluster, ConditionTypes.AuthReady);
-            // An existing cluster also keeps serving with its current certificates.
-            if (
-                cluster.Status.Conditions!.FirstOrDefault(condition =>
-                    condition is { Type: ConditionTypes.CertificatesReady, Status: "False" }
-                ) is
-                { } certificates
-            )
-                ready = certificates;
+            // An existing cluster keeps serving with its current certificates and with the previous root password.
+            // AuthReady is absent from a cluster without authentication.
+            ready = cluster.Status.Conditions!.FirstOrDefault(condition =>
+                condition is { Type: ConditionTypes.CertificatesReady or ConditionTypes.AuthReady, Status: "False" }
+            ) ?? ready;
             Assert.True(
                 ready.Status == "False" && ready.Message.Length > 0,
                 $"a new cluster with this spec does not become ready, but this one reports {ready.Status}"
