@@ -365,6 +365,7 @@ public sealed class NoisyClientTests
     internal sealed class UnfinishedMessage : HttpContent
     {
         readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        readonly TaskCompletionSource aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
         readonly byte[] bytes;
 
         public UnfinishedMessage(params byte[] bytes)
@@ -375,12 +376,15 @@ public sealed class NoisyClientTests
 
         public Task Started => started.Task;
 
+        /// <summary>Resets the stream, which HttpClient does not do while the content is being sent.</summary>
+        public void Abort() => aborted.SetCanceled();
+
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
             await stream.WriteAsync(bytes, Token);
             await stream.FlushAsync(Token);
             started.SetResult();
-            await Task.Delay(Timeout.Infinite, Token);
+            await aborted.Task.WaitAsync(Token);
         }
 
         protected override bool TryComputeLength(out long length)

@@ -108,7 +108,7 @@ public sealed class RevokedAccessTests
             using var response = await http.SendAsync(request, Token);
             Assert.Equal((path, expected), (path, response.StatusCode));
         }
-        Assert.NotEmpty(await DebugSocket.GetAsync(store.Process.DirectoryPath, "/debug/requests", Token));
+        Assert.NotEmpty(await DebugSocket.GetAsync(store.Process.DataDirectory, "/debug/requests", Token));
         Assert.NotEmpty(await http.GetStringAsync(store.Process.ClientUrl + "/health", Token));
     }
 

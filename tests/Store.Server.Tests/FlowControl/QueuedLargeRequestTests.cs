@@ -54,26 +54,29 @@ public sealed class QueuedLargeRequestTests
             .. flags,
         ]);
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
-        using var blocker = await StartUnfinishedRequestAsync(store);
+        using var http = TlsClientTests.Http(null);
+        using var blocker = await StartUnfinishedRequestAsync(http, store);
         var kv = new KV.KVClient(channel);
         var value = ByteString.CopyFrom(new byte[valueBytes]);
         var puts = Enumerable.Range(0, count).Select(key => TryPutAsync(kv, key, value)).ToList();
         await Wait.UntilAsync(async () =>
             await store.MetricAsync("storecluster_requests_queued_total") + puts.Count(put => put.IsCompleted) >= count
         );
-        blocker.Dispose();
-        return [.. (await Task.WhenAll(puts)).OfType<string>()];
+        blocker.Abort();
+        return [.. (await Task.WhenAll(puts).WaitAsync(TimeSpan.FromMinutes(1), Token)).OfType<string>()];
     }
 
-    /// <summary>Starts a put of 1 MiB and sends only a part of it, until the returned client is disposed.</summary>
-    static async Task<HttpClient> StartUnfinishedRequestAsync(MemberProcess store)
+    /// <summary>Starts a put of 1 MiB and sends only a part of it.</summary>
+    static async Task<NoisyClientTests.UnfinishedMessage> StartUnfinishedRequestAsync(
+        HttpClient http,
+        MemberProcess store
+    )
     {
-        var http = TlsClientTests.Http(null);
         // Flow control lets the client send this much only after the member has reserved memory for it.
         var content = new NoisyClientTests.UnfinishedMessage([0, 0, 0x10, 0, 0, .. new byte[4 * Window]]);
         _ = http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Put", content, Token);
         await content.Started;
-        return http;
+        return content;
     }
 
     static async Task<string?> TryPutAsync(KV.KVClient kv, int key, ByteString value)
