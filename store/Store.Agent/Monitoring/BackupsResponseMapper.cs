@@ -15,7 +15,8 @@ static class BackupsResponseMapper
             );
         return new()
         {
-            RecoverableFromMs = Milliseconds(status.RecoverableFrom),
+            // The start is rounded up to a whole second, which the latest recovery point may not have reached yet.
+            RecoverableFromMs = Math.Min(Milliseconds(status.RecoverableFrom), Milliseconds(status.RecoverableTo)),
             RecoverableToMs = Milliseconds(status.RecoverableTo),
             RecoverableRevision = status.RecoverableRevision,
             FullBackups = status.FullBackups,

@@ -18,7 +18,6 @@ namespace Store.Agent.Tests;
 /// <item>BACKUP_LOCATION: the backup directory, which should be on a different disk than the member's data.</item>
 /// </list>
 /// </summary>
-[Trait("Length", "Long")]
 [Tier2]
 public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
 {
