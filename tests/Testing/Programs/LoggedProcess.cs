@@ -85,7 +85,14 @@ public sealed partial class LoggedProcess : IDisposable
 
     public void Terminate() => Signal(SigTerm);
 
-    public void Pause() => Signal(SigStop);
+    /// <summary>Sends SIGSTOP, and waits until the process has stopped.</summary>
+    /// <remarks>All threads keep running until the one that receives the signal is scheduled.</remarks>
+    public void Pause()
+    {
+        Signal(SigStop);
+        if (!SpinWait.SpinUntil(() => !IsRunning || IsStopped, Wait.DefaultTimeout))
+            throw new TimeoutException($"{name} did not stop after SIGSTOP.");
+    }
 
     public void Resume() => Signal(SigCont);
 
@@ -118,6 +125,8 @@ public sealed partial class LoggedProcess : IDisposable
         finalState = state;
         process.Dispose();
     }
+
+    bool IsStopped => File.ReadAllText($"/proc/{Id}/stat").Contains(") T ", StringComparison.Ordinal);
 
     string State => process.HasExited ? $"exited with code {ExitCode}" : "was running";
 
