@@ -68,8 +68,16 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     {
         for (var next = 0; next < rows.Count; )
         {
+            var unflushed = writer.UnflushedBytes;
             next = WriteBatch(writer, rows, keyspace, next);
-            if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer, cancellationToken))
+            // The writer of an aborted stream discards its data, so it never fills a chunk.
+            if (writer.UnflushedBytes < chunkBytes && writer.UnflushedBytes > unflushed)
+                continue;
+            var flush = timeout.FlushAsync(writer, cancellationToken);
+            // Its flushes never wait either, and Kestrel needs a free thread to report the abort.
+            if (flush.IsCompleted)
+                await Task.Yield();
+            if (!await flush)
                 return false;
         }
         return true;

@@ -14,7 +14,13 @@ namespace Store.Rpc.FlowControl;
 /// requests of a client may be waiting for a window update before they can send their responses. If the server never
 /// read that update, the client and the server would deadlock.
 /// </remarks>
-sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairLimiter requests) : PipeReader
+/// <param name="closed">Canceled when the socket is closed.</param>
+sealed class BackpressureReader(
+    PipeReader inner,
+    ClientConnection client,
+    FairLimiter requests,
+    CancellationToken closed
+) : PipeReader
 {
     /// <summary>
     /// The number of requests that may wait in the limiter's queue. The value is large enough to keep the client's
@@ -92,8 +98,11 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
     async ValueTask<ReadResult> ThrottleAsync(CancellationToken cancellationToken)
     {
         var polls = 0;
-        for (; AvailableSlots <= 0 && polls < MaxPolls; polls++)
+        for (; AvailableSlots <= 0 && polls < MaxPolls && !closed.IsCancellationRequested; polls++)
             await Task.Delay(PollInterval, cancellationToken);
+        // Kestrel cancels the requests of a closed connection only when a read ends.
+        if (closed.IsCancellationRequested)
+            throw new ConnectionResetException("the connection was closed while it was throttled");
         if (polls == MaxPolls && client.Activity.PartialRequests > MaxPartialRequests)
         {
             const string reason = "the client has too many partially sent requests";
@@ -124,9 +133,14 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
     }
 }
 
-sealed class BackpressureTransport(IDuplexPipe inner, ClientConnection client, FairLimiter requests) : IDuplexPipe
+sealed class BackpressureTransport(
+    IDuplexPipe inner,
+    ClientConnection client,
+    FairLimiter requests,
+    CancellationToken closed
+) : IDuplexPipe
 {
-    public PipeReader Input { get; } = new BackpressureReader(inner.Input, client, requests);
+    public PipeReader Input { get; } = new BackpressureReader(inner.Input, client, requests, closed);
 
     public PipeWriter Output => inner.Output;
 }

@@ -49,7 +49,12 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
                 if (UsesHttp2(listen, connection))
-                    connection.Transport = new BackpressureTransport(connection.Transport, client, requests);
+                    connection.Transport = new BackpressureTransport(
+                        connection.Transport,
+                        client,
+                        requests,
+                        connection.ConnectionClosed
+                    );
                 Endpoints.Add(client);
                 try
                 {

@@ -75,6 +75,23 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         Assert.EndsWith(" s", read, StringComparison.Ordinal);
     }
 
+    /// <summary>The member is not reading from a throttled connection when the client closes it.</summary>
+    [Fact]
+    public async Task The_responses_of_a_throttled_client_are_not_encoded_after_it_disconnects()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+        var member = cluster[0];
+        await FillAsync(member);
+        var completed = await member.CountCallsAsync("handled", "Range", "OK");
+        using var bad = await AttackUntilThrottledAsync(member, "read");
+        await Wait.UntilAsync(async () => await member.CountCallsAsync("handled", "Range", "Canceled") > 0);
+        bad.Kill();
+        await Wait.UntilAsync(async () =>
+            await member.CountCallsAsync("handled", "Range") == await member.CountCallsAsync("started", "Range")
+        );
+        Assert.Equal(completed, await member.CountCallsAsync("handled", "Range", "OK"));
+    }
+
     [Fact]
     [Soak(Shard.Hostile)]
     public Task Etcd_is_measured_under_the_same_attack_for_comparison() => MeasureAsync(Product.Etcd);

@@ -70,15 +70,15 @@ public sealed class UnreadResponseTests
         using var http = TlsClientTests.Http(null);
         var responses = Enumerable.Range(0, Requests).Select(_ => RequestAllKeysAsync(http, store)).ToList();
         await Task.WhenAny(responses);
-        await Wait.UntilAsync(async () => await CountRangesAsync(store, "grpc_server_started_total") == Requests);
+        await Wait.UntilAsync(async () => await store.CountCallsAsync("started", "Range") == Requests);
 
         var before = store.Cpu();
         http.Dispose();
         foreach (var response in responses.Where(each => each.IsCompletedSuccessfully))
             (await response).Dispose();
-        await Wait.UntilAsync(async () => await CountRangesAsync(store, "grpc_server_handled_total") == Requests);
+        await Wait.UntilAsync(async () => await store.CountCallsAsync("handled", "Range") == Requests);
         Assert.InRange(store.Cpu() - before, TimeSpan.Zero, TimeSpan.FromSeconds(1));
-        Assert.Equal(0, await CountRangesAsync(store, "grpc_server_handled_total", "\"OK\""));
+        Assert.Equal(0, await store.CountCallsAsync("handled", "Range", "OK"));
     }
 
     [Theory]
@@ -188,16 +188,6 @@ public sealed class UnreadResponseTests
         };
         request.Content.Headers.ContentType = new("application/grpc");
         return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token);
-    }
-
-    static async Task<int> CountRangesAsync(MemberProcess store, string metric, string label = "")
-    {
-        using var http = new HttpClient();
-        string[] parts = [metric + "{", "\"Range\"", label];
-        return (await http.GetStringAsync(store.ClientUrl + "/metrics", Token))
-            .Split('\n')
-            .Where(line => parts.All(line.Contains))
-            .Sum(line => int.Parse(line.Split(' ')[^1]));
     }
 
     static async Task PutAsync(GrpcChannel channel, string key, int size = ValueBytes) =>

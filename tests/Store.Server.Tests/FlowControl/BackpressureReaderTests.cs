@@ -22,6 +22,7 @@ public sealed class BackpressureReaderTests : IDisposable
         TimeProvider.System
     ).Requests;
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
+    readonly CancellationTokenSource closed = new();
     readonly ClientConnection client;
     readonly BackpressureReader input;
     readonly Http2RequestCounter seen = new();
@@ -30,10 +31,24 @@ public sealed class BackpressureReaderTests : IDisposable
     {
         var clients = new ClientRegistry(requests, new(64 << 20), TimeProvider.System);
         client = new(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) }, clients);
-        input = new(pipe.Reader, client, requests);
+        input = new(pipe.Reader, client, requests, closed.Token);
     }
 
-    public void Dispose() => input.Complete();
+    public void Dispose()
+    {
+        input.Complete();
+        closed.Dispose();
+    }
+
+    [Fact]
+    public async Task A_throttled_read_ends_when_the_connection_is_closed()
+    {
+        client.AddUnstarted(100_000);
+        await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
+        var read = input.ReadAsync(TestContext.Current.CancellationToken).AsTask();
+        await closed.CancelAsync();
+        await Assert.ThrowsAsync<ConnectionResetException>(() => read);
+    }
 
     [Fact]
     public async Task A_burst_of_requests_is_left_unread_while_other_clients_are_active()

@@ -155,6 +155,18 @@ public sealed partial class MemberProcess : IAsyncDisposable
         return double.Parse(sample[series.Length..], CultureInfo.InvariantCulture);
     }
 
+    /// <summary>Returns the number of gRPC calls that have all the label values, such as a method and a code.</summary>
+    /// <param name="stage">"started" or "handled".</param>
+    public async Task<int> CountCallsAsync(string stage, params string[] labelValues)
+    {
+        using var http = new HttpClient(NewHandler());
+        string[] parts = [$"grpc_server_{stage}_total{{", .. labelValues.Select(value => $"\"{value}\"")];
+        return (await http.GetStringAsync(new Uri($"{ClientUrl}/metrics")))
+            .Split('\n')
+            .Where(line => parts.All(line.Contains))
+            .Sum(line => int.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    }
+
     /// <inheritdoc cref="LoggedProcess.Kill"/>
     public void Kill() => runs.LastOrDefault()?.Kill();
 
