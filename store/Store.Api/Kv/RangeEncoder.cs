@@ -70,14 +70,11 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         {
             var unflushed = writer.UnflushedBytes;
             next = WriteBatch(writer, rows, keyspace, next);
-            // The writer of an aborted stream discards its data, so it never fills a chunk.
-            if (writer.UnflushedBytes < chunkBytes && writer.UnflushedBytes > unflushed)
-                continue;
-            var flush = timeout.FlushAsync(writer, cancellationToken);
-            // Its flushes never wait either, and Kestrel needs a free thread to report the abort.
-            if (flush.IsCompleted)
-                await Task.Yield();
-            if (!await flush)
+            // The writer of an aborted stream discards its data and never waits. Kestrel cancels the request only
+            // later, from the thread pool, which encoders that did not stop here would occupy.
+            if (writer.UnflushedBytes == unflushed)
+                throw new OperationCanceledException("the client has disconnected");
+            if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer, cancellationToken))
                 return false;
         }
         return true;

@@ -54,7 +54,7 @@ sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
         else
             response.Message!.WriteTo((IBufferWriter<byte>)writer);
         if (size > EncodedResponse.FlushBytes && !await timeout.FlushAsync(writer))
-            call.Aborted.ThrowIfCancellationRequested();
+            throw new OperationCanceledException("the client has disconnected");
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);
     }
 }
