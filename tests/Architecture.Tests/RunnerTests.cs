@@ -33,6 +33,16 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Fact]
+    public async Task The_summary_ends_with_the_name_message_and_line_of_each_failure()
+    {
+        var summary = await RunAsync("Passes", "FailsAfterItsServerHasExited");
+        Assert.Matches(
+            @"1 passed, 1 failed\nFailed: .*ServerHasExited\nAssert.Equal.*\n.*\n.*\n.*Faults.cs:line \d+\n$",
+            summary.ToString()
+        );
+    }
+
+    [Fact]
     public void The_soak_results_have_one_row_for_each_shard()
     {
         var page = File.ReadAllText(Repository.At("tests/soak-results.md"));

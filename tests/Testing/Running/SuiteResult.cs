@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
+using static System.StringComparison;
 
 namespace Testing.Running;
 
@@ -20,9 +21,17 @@ public sealed record TestOutcome(string Name, string Outcome, TimeSpan Duration,
                 (string)result.Attribute("testName")!,
                 (string)result.Attribute("outcome")!,
                 TimeSpan.Parse((string?)result.Attribute("duration") ?? "0", CultureInfo.InvariantCulture),
-                string.Join('\n', result.DescendantNodes().OfType<XText>().Select(text => text.Value))
+                ReadDetails(result)
             ),
         ];
+
+    static string ReadDetails(XElement result) =>
+        string.Join(
+            '\n',
+            from text in result.DescendantNodes().OfType<XText>()
+            orderby text.Ancestors().Any(element => element.Name.LocalName == "ErrorInfo") descending
+            select text.Value
+        );
 }
 
 /// <summary>The verdict on one suite.</summary>
@@ -91,6 +100,16 @@ public sealed record RunSummary(IReadOnlyList<SuiteResult> Suites)
             .Take(SlowestShown)
             .Select(test => $"{test.Duration.TotalSeconds, 6:F0} s  {test.Method}\n");
         return $"\nThe slowest tests:\n{string.Concat(slowest)}{string.Concat(Problems.Select(text => $"\n{text}\n"))}"
-            + $"\n{Passed} passed, {Problems.Count()} failed";
+            + $"\n{Passed} passed, {Problems.Count()} failed{string.Concat(Problems.Select(Abridge))}";
     }
+
+    /// <summary>Repeats a failure without its logs, because CI systems show only the end of the output.</summary>
+    static string Abridge(string problem)
+    {
+        var lines = problem.Split('\n').Where(line => !line.StartsWith('{') && !line.StartsWith("--- ", Ordinal));
+        var frames = lines.Where(line => line.Contains(".cs:line ", Ordinal)).Select(line => line.Split(" in ")[^1]);
+        return string.Concat(lines.Take(4).Concat(frames.Take(3)).Select(line => $"\n{Shorten(line, 240)}")) + "\n";
+    }
+
+    static string Shorten(string text, int length) => text[..Math.Min(text.Length, length)];
 }
