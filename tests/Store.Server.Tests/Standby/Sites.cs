@@ -51,24 +51,30 @@ sealed record Sites(TenantCluster A, TenantCluster B) : IAsyncDisposable
             ).Kvs,
         ];
 
-    public static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+    public static Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
         UserClient client,
         long from
+    ) =>
+        WatchAsync(
+            client,
+            new WatchCreateRequest
+            {
+                Key = All,
+                RangeEnd = All,
+                StartRevision = from,
+            }
+        );
+
+    public static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+        UserClient client,
+        WatchCreateRequest request
     )
     {
         var call = client.Watch.Watch(Options);
-        await call.RequestStream.WriteAsync(
-            new()
-            {
-                CreateRequest = new()
-                {
-                    Key = All,
-                    RangeEnd = All,
-                    StartRevision = from,
-                },
-            },
-            Token
-        );
+        await call.RequestStream.WriteAsync(new() { CreateRequest = request }, Token);
+        // A server that closes the connection may omit the RST_STREAM frame that follows the trailers. HttpClient then
+        // discards the status of a call whose request is still open, unlike the Go client.
+        await call.RequestStream.CompleteAsync();
         Assert.True((await NextAsync(call)).Created);
         return call;
     }

@@ -37,9 +37,7 @@ public sealed class TenantMoveTests
             RangeEnd = ByteString.CopyFromUtf8("/shop0"),
         };
         var before = Assert.Single((await shop.Kv.RangeAsync(range, Options)).Kvs);
-        using var ended = shop.Watch.Watch(Options);
-        await ended.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = before.Key } }, Token);
-        await NextAsync(ended);
+        using var ended = await WatchAsync(shop, new Protocol.Etcdserverpb.WatchCreateRequest { Key = before.Key });
 
         await sites.LinksOfB.SwitchOverAsync("shop", Token);
 
