@@ -18,6 +18,7 @@ public sealed class ForeignClientTests
     [Theory]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
+    [Soak(Shard.Compatibility)]
     public async Task The_Microsoft_etcd3_client_for_Node_works_unmodified(Product product)
     {
         var directory = await NodeProgram.InstallAsync("EndToEnd.Tests/Clients/etcd3", Token);

@@ -59,6 +59,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         );
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task A_tampered_response_is_detected_and_the_sequence_shrinks_to_a_few_steps()
     {
         // Simulate a bug in which deletes do not return the previous key-value pairs.

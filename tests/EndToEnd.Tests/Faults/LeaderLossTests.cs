@@ -68,6 +68,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task Requests_above_the_concurrency_limit_wait_at_the_client_and_all_complete()
     {
         const int Requests = 25_000;

@@ -33,6 +33,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task A_watch_client_that_does_not_read_uses_bounded_memory_and_misses_no_events()
     {
         const int Puts = 1500;

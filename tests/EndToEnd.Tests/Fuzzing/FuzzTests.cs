@@ -221,6 +221,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Connections_that_send_no_preface_or_a_partial_one_are_closed() =>
         FuzzAsync(
             async (member, random) =>

@@ -16,6 +16,7 @@ public sealed class MemoryLimitTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.Memory)]
     public Task Compacting_one_revision_at_a_time_uses_constant_memory() => SurviveAsync([], async (kv, member) =>
         {
             const int Revisions = 6_000;

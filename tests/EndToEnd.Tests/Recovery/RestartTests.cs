@@ -22,6 +22,7 @@ public sealed partial class RestartTests
     /// longer than a standalone member. The fastest of several restarts is used for the comparison.
     /// </summary>
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_restarted_follower_becomes_ready_almost_as_fast_as_a_standalone_member()
     {
         await using var singleMember = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

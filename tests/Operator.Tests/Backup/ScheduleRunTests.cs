@@ -475,6 +475,7 @@ public sealed class ScheduleRunTests
     }
 
     [Fact]
+    [Soak(Shard.OperatorCrashes)]
     public void The_same_backups_are_taken_if_the_operator_crashes_at_any_write()
     {
         var expected = RunSchedule(crash: null, out var writes);

@@ -320,6 +320,7 @@ public sealed class ChartTests
     /// <summary>Flux and Kustomize reject duplicate keys, whereas Kubernetes uses the last one.</summary>
     [Theory]
     [MemberData(nameof(ChartValues.NonDefaultValues), MemberType = typeof(ChartValues))]
+    [Soak(Shard.OperatorApi)]
     public async Task The_output_is_strict_YAML_when_any_single_value_is_changed(string name, string value)
     {
         var text = await RenderTextAsync([.. ChartValues.Flags((name, value))]);

@@ -31,6 +31,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task Edits_to_the_mutable_fields_of_every_child_object_are_reverted()
     {
         foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })

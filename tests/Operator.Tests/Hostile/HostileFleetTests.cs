@@ -10,7 +10,7 @@ namespace Operator.Tests;
 /// 180 others.
 /// </summary>
 [Collection(nameof(FleetTests))]
-[Tier2]
+[Soak(Shard.OperatorApi)]
 public sealed class HostileFleetTests(ITestOutputHelper output)
 {
     const int UnresponsiveCount = 8;

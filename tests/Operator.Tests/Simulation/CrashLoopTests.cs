@@ -10,6 +10,7 @@ public sealed class CrashLoopTests
     const string Pod = "orders-2-0";
 
     [Fact]
+    [Soak(Shard.OperatorWalks)]
     public void A_long_crash_loop_causes_no_repeated_writes_and_its_recovery_is_detected()
     {
         using var simulation = new Simulation();

@@ -13,12 +13,11 @@ public sealed class FleetTestsDefinition;
 
 /// <summary>Measures the writes and memory that the operator needs for many StoreClusters.</summary>
 [Collection(nameof(FleetTests))]
-[Tier2]
-[AlsoInSoak(Shard.OperatorApi)]
+[Soak(Shard.OperatorApi)]
 public sealed class FleetTests(ITestOutputHelper output)
 {
-    static readonly int Clusters = Selection.Size(normal: 40, soak: 200);
-    static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(Selection.Size(normal: 10, soak: 60));
+    const int Clusters = 200;
+    static readonly TimeSpan IdleDuration = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The memory that stays allocated after a kubeconfig is read, because the parser builds metadata for every
@@ -27,11 +26,10 @@ public sealed class FleetTests(ITestOutputHelper output)
     const long KubeConfigBytes = 13 << 20;
 
     /// <summary>
-    /// The limit for peak resident memory, in bytes. In <c>make soak</c>, the operator manages 200 StoreClusters with
-    /// 600 mTLS connections and 2,000 Secrets. It then uses 257 MiB and is allowed 275 MiB, which leaves a margin for a
-    /// busy machine.
+    /// The limit for peak resident memory, in bytes. With 600 mTLS connections and 2,000 Secrets, the operator uses
+    /// 257 MiB and is allowed 275 MiB, which leaves a margin for a busy machine.
     /// </summary>
-    static readonly long MemoryLimit = KubeConfigBytes + (195L << 20) + Clusters * (80L << 20) / 200;
+    const long MemoryLimit = KubeConfigBytes + (275L << 20);
 
     /// <summary>An address prefix that concurrent test runs on the same machine do not use.</summary>
     static readonly string Network = $"127.{64 + Environment.ProcessId % 128}";

@@ -22,6 +22,7 @@ public sealed class StaleViewTests
 
     [Theory]
     [MemberData(nameof(Runs))]
+    [Soak(Shard.OperatorWalks)]
     public void Two_concurrent_operator_leaders_cause_no_safety_violation(string scenario, int seed) =>
         RunScenario(scenario, new Simulation(seed, WatchMode.Lagging, operators: 2));
 

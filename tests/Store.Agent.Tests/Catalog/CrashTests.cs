@@ -15,11 +15,19 @@ public sealed class CrashTests
 {
     static readonly RetentionPolicy KeepLatestOnly = new(0, 0, 0, 0, 1);
 
+    public static IEnumerable<TheoryDataRow<bool, long>> Crashes =>
+        [
+            new(true, MergePolicy.MaxRewriteBytes),
+            .. new TheoryDataRow<bool, long>[]
+            {
+                new(false, MergePolicy.MaxRewriteBytes),
+                new(false, 0),
+                new(true, 0),
+            }.Select(row => row.With(new SoakAttribute(Shard.Backups))),
+        ];
+
     [Theory]
-    [InlineData(false, MergePolicy.MaxRewriteBytes)]
-    [InlineData(true, MergePolicy.MaxRewriteBytes)]
-    [InlineData(false, 0)]
-    [InlineData(true, 0)]
+    [MemberData(nameof(Crashes))]
     public async Task Every_backup_that_is_listed_after_a_crash_can_be_restored(bool crashesAfter, long maxRewriteBytes)
     {
         var cancellationToken = TestContext.Current.CancellationToken;

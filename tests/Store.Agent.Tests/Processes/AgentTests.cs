@@ -384,6 +384,7 @@ public sealed class AgentTests : IDisposable
     /// full backup completes.
     /// </summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Writes_during_the_first_full_backup_can_be_restored_as_soon_as_it_completes()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -88,6 +88,7 @@ public sealed class BackupStandbyTests
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_standby_skips_the_overlap_of_merged_backups_and_copies_again_after_a_gap()
     {
         await using var primary = await LoopbackCluster.StartAsync(Product.Store, 1, Cancellation);

@@ -54,6 +54,7 @@ public sealed class MonitoringTests : IDisposable
     /// normal speed.
     /// </summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task The_stale_backup_alert_fires_when_credentials_are_denied_and_resolves_when_they_are_fixed()
     {
         const string alert = "StoreBackupStale";

@@ -36,6 +36,7 @@ public abstract class ObjectServerContract : TargetContract
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_missing_bucket_is_distinguished_from_an_unreachable_server()
     {
         await using var server = await StartAsync();

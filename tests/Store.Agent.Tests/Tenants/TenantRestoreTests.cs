@@ -122,6 +122,7 @@ public sealed class TenantRestoreTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_tenant_stays_fenced_while_no_agent_can_read_its_backup_and_its_neighbor_is_served()
     {
         var (client, neighbor) = (await Cluster.CreateTenantAsync("fenced"), await Cluster.CreateTenantAsync("next"));

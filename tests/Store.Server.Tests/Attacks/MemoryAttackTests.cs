@@ -22,6 +22,7 @@ public sealed class MemoryAttackTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task Reading_or_deleting_all_keys_of_a_store_larger_than_memory_does_not_crash_the_member()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);

@@ -14,6 +14,7 @@ public sealed class MemoryAfterBurstTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task A_member_with_light_traffic_returns_the_memory_of_a_burst_and_keeps_its_history()
     {
         await using var store = await MemberProcess.StartSingleAsync("--snapshot-catchup-entries=10");

@@ -156,8 +156,12 @@ public sealed class KeyIndexTests
     {
         var all = new CollectingVisitor([]);
         IndexReader.Walk(index.Root, new([], [0]), 0, descending: false, ref all);
-        Assert.Equal(model.Keys, all.Found.Select(entry => entry.Key));
-        Assert.Equal(model.Values, all.Found.Select(entry => (entry.Change, Convert.ToHexString(entry.Older.Bytes))));
+        Assert.Equal(model.Keys, all.Found.Select(entry => entry.Key), (a, b) => Order.Compare(a, b) == 0);
+        Assert.Equal(
+            model.Values,
+            all.Found.Select(entry => (entry.Change, Convert.ToHexString(entry.Older.Bytes))),
+            EqualityComparer<(KeyChange, string)>.Default
+        );
         Assert.Equal(model.Values.Count(value => !value.Change.Tombstone), index.Root.Live);
         Assert.Equal(model.Count, index.Root.Entries);
         var (from, to) = (Bytes("/registry/b"), Bytes("/registry/pods/c"));
@@ -166,7 +170,7 @@ public sealed class KeyIndexTests
             IndexReader.CountEntries(index.Root, new(from, to))
         );
         foreach (var (key, (change, _)) in model)
-            Assert.Equal(change, index.Find(key)!.Value.Change);
+            Assert.Equal(change, index.Find(key)!.Value.Change, (a, b) => a == b);
     }
 
     /// <summary>

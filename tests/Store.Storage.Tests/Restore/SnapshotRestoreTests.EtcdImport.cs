@@ -22,6 +22,7 @@ public sealed partial class SnapshotRestoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Soak(Shard.Models)]
     public void An_import_that_is_interrupted_at_any_file_operation_is_completed_and_keeps_the_original(
         bool separateWal
     )
