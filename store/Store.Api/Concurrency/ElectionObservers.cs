@@ -101,10 +101,11 @@ public sealed class ElectionObservers(LockQueue queue, INode node, MemberIdentit
             ? default
             : call.AcquireAsync(flow.Bytes.Events, 2L * change.KeyValue.Length);
 
+    /// <summary>Sends a copy, because the stream translates a tenant's keys in place.</summary>
     Task SendAsync(KeyValue leader, long revision, RpcCall call)
     {
         call.Stream!.ThrowIfRevoked();
-        var response = new LeaderResponse { Header = identity.Header(new(revision), node.Status), Kv = leader };
+        var response = new LeaderResponse { Header = identity.Header(new(revision), node.Status), Kv = leader.Clone() };
         return flow.SendTimeout.SendAsync(call.Stream.WriteAsync(response, call.Aborted));
     }
 }

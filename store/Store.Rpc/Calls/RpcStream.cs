@@ -109,6 +109,7 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     public Task WriteAsync(IMessage message) => WriteAsync(message, CancellationToken.None);
 
+    /// <summary>Sends a message. It is translated in place for a tenant, so it must not be used again.</summary>
     public Task WriteAsync(IMessage message, CancellationToken cancellationToken)
     {
         Keyspace.TranslateResponse(message);

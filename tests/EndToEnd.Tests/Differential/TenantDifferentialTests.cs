@@ -14,7 +14,8 @@ public sealed class TenantDifferentialTests
 
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    public static TheoryData<int> Runs => [.. Seeds.For(fixedCount: 0, newCount: 1, soakCount: 4)];
+    public static TheoryData<int> Runs =>
+        [.. Seeds.For(fixedCount: 0, newCount: 1, soakCount: 4, regressions: 147883277)];
 
     [Theory]
     [MemberData(nameof(Runs))]
