@@ -21,6 +21,13 @@ public sealed partial class ReplicaLoop
         }
     }
 
+    void PublishStatus()
+    {
+        var now = replica.Status;
+        UpdateLeadership(now);
+        status = now;
+    }
+
     void UpdateLeadership(RaftStatus now)
     {
         var previous = leadership;

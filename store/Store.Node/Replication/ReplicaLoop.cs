@@ -260,9 +260,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             RunEffects();
         while (replica.HasEffects && time.GetElapsedTime(started) < TimeSlice)
             RunEffects();
-        var now = replica.Status;
-        UpdateLeadership(now);
-        status = now;
+        PublishStatus();
         PublishCondition();
         raftLog.LogChanges(status, isDiskStalled);
         if (status.Leader != knownLeader)
@@ -401,6 +399,9 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         CountLeases(effects.Leases);
         if (effects.Published is { } published)
             Publish(published);
+        // A client whose leadership transfer has completed must see the new leader.
+        if (replica.Leader != status.Leader)
+            PublishStatus();
         Complete(effects.Replies, applying, applied);
         Complete(effects.Reads);
         foreach (var id in effects.SnapshotsNeeded)
