@@ -121,12 +121,9 @@ sealed class LostRowScan
         if (!HasGap(before, after))
             return;
         var last = after.Sub > 0 ? after.Main.Value : after.Main.Value - 1;
-        var gap = new Gap(
-            Math.Min(before.Main.Value + 1, last),
-            last,
-            before,
-            isTotalPartial ? long.MaxValue : supersededBytes
-        );
+        // A row does not record whether it is the last of its revision, so the gap includes that revision.
+        var first = Math.Min(Math.Max(before.Main.Value, Revision.Initial.Value), last);
+        var gap = new Gap(first, last, before, isTotalPartial ? long.MaxValue : supersededBytes);
         if (gaps is [.., var former] && former.Last + 1 >= before.Main.Value)
             gaps[^1] = gap with { First = former.First, Superseded = Math.Max(former.Superseded, gap.Superseded) };
         else

@@ -14,6 +14,9 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, 
 {
     public LogIndex Index => new(Metadata.Index);
 
+    /// <summary>Whether a file with metadata may be missing, although no surviving file shows it.</summary>
+    public bool MayLackFile { get; init; }
+
     public static SalvageCheckpoint Empty(ISalvagedTables tables) => new(tables, StateMetadata.New, null);
 
     /// <summary>
@@ -74,7 +77,7 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, 
         var ranges = Unreadable(Table.Meta);
         // Every cluster has members, so the absence of member rows means that an entire file is missing.
         var hasData = Index > LogIndex.Zero || (Sequence is not null && Tables.Scan(Table.Revisions).Any());
-        var lacksFile = hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members));
+        var lacksFile = MayLackFile || (hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members)));
         bool IsLost(params byte[][] kinds) =>
             lacksFile || kinds.Any(kind => ranges.Exists(range => range.Overlaps(kind, MetaKeys.EndOf(kind))));
         var lost = State.LostMetadata.None;

@@ -36,6 +36,9 @@ public sealed class StateSalvage
         );
         this.log = isObsolete ? SalvagedLog.Lost : log;
         scan = ChooseCheckpoint(checkpoints);
+        // Without the file list, nothing proves that all files between an older checkpoint and this one exist.
+        if (!tables.HasFileList && checkpoints.Exists(older => older.Index < scan.Checkpoint.Index))
+            scan = new(scan.Checkpoint with { MayLackFile = true });
         lostRevisions = [.. scan.Lost];
         rows = new(scratch);
         replay = new(rows.Load(scan), scan);

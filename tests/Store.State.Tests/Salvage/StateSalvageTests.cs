@@ -74,7 +74,8 @@ public sealed class StateSalvageTests
 
         var losses = Salvage(source).Salvage.Losses;
 
-        Assert.Equal(new(lost, lost, AreKeysKnown: false), Assert.Single(losses.Revisions));
+        // The missing row could also have been the last row of the previous revision.
+        Assert.Equal(new(new(lost.Value - 1), lost, AreKeysKnown: false), Assert.Single(losses.Revisions));
         Assert.Equal(source.Tenant("a").Keyspace.ToStored(Machine.Text("key")), Assert.Single(losses.UnverifiedKeys));
     }
 

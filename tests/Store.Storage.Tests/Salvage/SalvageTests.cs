@@ -14,7 +14,8 @@ public sealed class SalvageTests : IDisposable
 
     string Source => directory["source"];
 
-    public static TheoryData<int> Cases => [.. Seeds.For(fixedCount: 5, newCount: 5, soakCount: 300)];
+    public static TheoryData<int> Cases =>
+        [.. Seeds.For(fixedCount: 5, newCount: 5, soakCount: 300, 147883409, 147883428, 147883464, 147883515)];
 
     [Theory]
     [MemberData(nameof(Cases))]
@@ -31,7 +32,6 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Theory]
-    [InlineData("MANIFEST-*")]
     [InlineData("CURRENT")]
     [InlineData("current")]
     [InlineData("identity")]
@@ -44,6 +44,21 @@ public sealed class SalvageTests : IDisposable
 
         File.Delete(Files(pattern)[0]);
         Assert.True(Salvage(member).IsEmpty);
+    }
+
+    [Fact]
+    public void Without_the_file_list_all_keys_are_recovered_and_the_metadata_is_reported_as_uncertain()
+    {
+        var member = WriteMember(compactsLog: true);
+        File.Delete(Files("MANIFEST-*")[0]);
+
+        var losses = Salvage(member);
+
+        Assert.Equal(0, losses.Entries.Count + losses.Revisions.Count + losses.LostKeys.Count);
+        using var output = InspectedDirectory.Read(Directory.GetDirectories(directory[""], "output-*").Single());
+        var salvaged = StateMachine.Open(output.State!, new());
+        Assert.Equal(RandomMember.KeysOf(member.Model.View), RandomMember.KeysOf(salvaged.View));
+        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication | LostMetadata.Other, losses.Metadata);
     }
 
     [Fact]
@@ -217,6 +232,7 @@ public sealed class SalvageTests : IDisposable
         switch (random.Next(5))
         {
             case 0 when Files("*.wal").Count > 1:
+                TestContext.Current.TestOutputHelper!.WriteLine($"Deleted {file}");
                 File.Delete(file);
                 break;
             case 1:
