@@ -8,7 +8,7 @@ public sealed class SeedTests
     [Fact]
     [AlsoInSoak(Shard.Simulation)]
     public void A_three_member_cluster_maintains_all_guarantees_under_faults() =>
-        Simulate(Seeds.For(fixedCount: 3, newCount: 50, soakCount: 1_200), members: 3);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 50, soakCount: 1_200, regressions: 147883374), members: 3);
 
     [Fact]
     [AlsoInSoak(Shard.Simulation)]

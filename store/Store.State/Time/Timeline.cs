@@ -272,10 +272,20 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             if (from < until)
                 yield return (from, until, new(runs[before].LastPosition, runs[end].LastPosition));
             // If the clock was correct before the jump, the outage starts only at this time.
-            if (until < runs[end + 1].FirstMs && until <= nowMs)
-                yield return (until, runs[end + 1].FirstMs, PositionRange.Single(runs[end].LastPosition));
+            var resumed = FirstPlausibleTime(shifts, end + 1);
+            if (until < resumed && until <= nowMs)
+                yield return (until, resumed, PositionRange.Single(runs[end].LastPosition));
         }
     }
+
+    /// <summary>
+    /// Returns the first time in or after a run that is not implausibly far in the future, as recorded or as corrected.
+    /// </summary>
+    long FirstPlausibleTime(long[] shifts, int index) =>
+        Enumerable
+            .Range(index, runs.Count - index)
+            .SelectMany(i => new[] { runs[i].FirstMs, runs[i].FirstMs + shifts[i] })
+            .FirstOrDefault(time => time <= Horizon(nowMs), runs[index].FirstMs);
 
     readonly record struct CorrectedRun(int Index, long FirstMs, long LastMs);
 }
