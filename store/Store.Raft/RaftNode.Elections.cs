@@ -173,8 +173,8 @@ public sealed partial class RaftNode
             case Message.AppendEntries or Message.Heartbeat:
                 Send(new Message.HeartbeatReply(Id, message.From, Term, ReadContext: 0));
                 break;
-            case Message.PreVote:
-                Send(new Message.PreVoteReply(Id, message.From, Term, Granted: false));
+            case Message.PreVote request:
+                RejectPreVote(request);
                 break;
             case Message.RequestVote:
                 Send(new Message.VoteReply(Id, message.From, Term, Granted: false));
@@ -192,12 +192,32 @@ public sealed partial class RaftNode
         var canVote = request.Term > Term || VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
         if (!canVote || !IsUpToDate(request.LastIndex, request.LastTerm))
         {
-            Send(new Message.PreVoteReply(Id, request.From, Term, Granted: false));
+            RejectPreVote(request);
             return;
         }
         if (request.Term > Term.Next)
             BecomeFollower(new(request.Term.Value - 1), NodeId.None);
         SendWhenDurable(new Message.PreVoteReply(Id, request.From, request.Term, Granted: true));
+    }
+
+    void RejectPreVote(Message.PreVote request)
+    {
+        var index = LogIndex.Min(Commit, request.LastIndex);
+        LogEnd committed = Log.TermAt(index) is { } term ? new(term, index) : default;
+        Send(new Message.PreVoteReply(Id, request.From, Term, Granted: false, committed));
+    }
+
+    /// <summary>
+    /// Advances the commit index without a leader. Otherwise, a member that has not learned that a removal is committed
+    /// could wait forever for the vote of the removed member, which has a longer log but can no longer campaign.
+    /// </summary>
+    void LearnCommitted(LogEnd entry)
+    {
+        if (role.Kind == RaftRole.Leader || entry.Index <= Commit || Log.TermAt(entry.Index) != entry.Term)
+            return;
+        CommitTo(entry.Index);
+        if (role.Kind != RaftRole.Follower && !IsConfigCurrent())
+            BecomeFollower(Term, NodeId.None);
     }
 
     /// <summary>

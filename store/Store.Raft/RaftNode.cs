@@ -112,6 +112,10 @@ public sealed partial class RaftNode
                 return;
             case Message.RecoveryReply:
                 return;
+            // A committed entry is valid in every term.
+            case Message.PreVoteReply reply:
+                LearnCommitted(reply.Committed);
+                break;
         }
         if (message.Term < Term)
             RespondToStaleTerm(message);

@@ -40,7 +40,7 @@ static class MessageCodec
                 Begin(frames, FrameType.PreVote, m, m.LastIndex.Value, m.LastTerm.Value);
                 break;
             case Message.PreVoteReply m:
-                Begin(frames, FrameType.PreVoteReply, m);
+                Begin(frames, FrameType.PreVoteReply, m, m.Committed.Term.Value, m.Committed.Index.Value);
                 frames.WriteBool(m.Granted);
                 break;
             case Message.RequestVote m:
@@ -117,7 +117,13 @@ static class MessageCodec
                 new(reader.ReadUInt64()),
                 new(reader.ReadUInt64())
             ),
-            FrameType.PreVoteReply => new Message.PreVoteReply(from, to, term, reader.ReadBool()),
+            FrameType.PreVoteReply => new Message.PreVoteReply(
+                from,
+                to,
+                term,
+                Committed: new(new(reader.ReadUInt64()), new(reader.ReadUInt64())),
+                Granted: reader.ReadBool()
+            ),
             FrameType.RequestVote => new Message.RequestVote(
                 from,
                 to,

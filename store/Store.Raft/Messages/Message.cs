@@ -16,7 +16,10 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     public sealed record PreVote(NodeId From, NodeId To, Term Term, LogIndex LastIndex, Term LastTerm)
         : Message(From, To, Term);
 
-    public sealed record PreVoteReply(NodeId From, NodeId To, Term Term, bool Granted) : Message(From, To, Term);
+    /// <summary>The response to a <see cref="PreVote"/>.</summary>
+    /// <param name="Committed">In a rejection, a committed entry that the recipient's log may contain.</param>
+    public sealed record PreVoteReply(NodeId From, NodeId To, Term Term, bool Granted, LogEnd Committed = default)
+        : Message(From, To, Term);
 
     /// <summary>Requests the recipient's vote in an election.</summary>
     /// <param name="Transfer">

@@ -317,6 +317,26 @@ public sealed class ElectionTests
         Assert.Equal(granted ? Two : default, node.VotedFor);
     }
 
+    [Theory]
+    [InlineData(2, 2, 2)]
+    [InlineData(1, 2, 0)]
+    [InlineData(2, 3, 0)]
+    public void A_rejected_pre_vote_commits_the_reported_entry_only_if_the_log_contains_it(
+        ulong term,
+        ulong index,
+        ulong commit
+    )
+    {
+        var node = new RaftNode(
+            new() { Id = One },
+            CreateStartState(3, new(new(3), default, default), EntryAt(1, 1), EntryAt(2, 2)),
+            new Random(1)
+        );
+        node.Campaign();
+        node.Step(new Message.PreVoteReply(Two, One, new(3), Granted: false, new(new(term), new(index))));
+        Assert.Equal(commit, node.CommitIndex.Value);
+    }
+
     /// <summary>
     /// Dissertation §4.2.3: a server with an active leader grants no votes, except during a leadership transfer
     /// (§3.10).

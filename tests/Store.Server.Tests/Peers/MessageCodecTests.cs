@@ -16,6 +16,7 @@ public sealed class MessageCodecTests
         [
             new Message.PreVote(From, To, Term, new(5), new(6)),
             new Message.PreVoteReply(From, To, Term, true),
+            new Message.PreVoteReply(From, To, Term, false, new(new(6), new(5))),
             new Message.RequestVote(From, To, Term, new(5), new(6), true),
             new Message.VoteReply(From, To, Term, false),
             new Message.AppendAccepted(From, To, Term, new(9)),
