@@ -3,29 +3,40 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Crashes the operator before and after each of its writes, and verifies that the restarted operator reaches the same
-/// final state.
+/// Crashes the operator at its writes, and verifies that the restarted operator reaches the same final state.
 /// </summary>
 [Tier2]
 [AlsoInSoak(Shard.OperatorCrashes)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
-    static readonly int? ConfiguredStride = Selection.Size<int?>(normal: null, soak: 1);
+    static readonly Lazy<List<string>> BootstrapWrites = new(() =>
+    {
+        using var simulation = new Simulation();
+        Scenario.Of("bootstrap").Run(simulation);
+        return [.. simulation.Writes.Writes.Select(write => $"{write}")];
+    });
+
+    /// <summary>Returns two of about five evenly spaced writes. The earlier ones are mostly in the bootstrap.</summary>
+    static IEnumerable<(int Write, bool Before)> FewCrashPoints(Scenario scenario, List<string> writes) =>
+        Enumerable
+            .Range(0, writes.Count)
+            .Where(write => write % ((1 + (writes.Count / 5)) * scenario.CrashStrideFactor) == 0)
+            .SelectMany(write => write == 0 ? new[] { (write, true), (write, false) } : [(write, false)])
+            .TakeLast(2);
 
     /// <summary>
-    /// Returns the number of writes between crash points. A stride of 1 tests a crash at every write, as in <c>make
-    /// soak</c>. Testing all crash points takes 15 minutes, so by default a scenario has about five, of which the last
-    /// two are tested. The earlier ones are mostly in the bootstrap that all scenarios share.
+    /// Returns a crash after every write, except for the first writes that the bootstrap scenario tests too. A crash
+    /// before a write is almost equivalent to one after the previous write, so a seed selects a quarter of those.
     /// </summary>
-    static int Stride(Scenario scenario, int writes) =>
-        ConfiguredStride ?? (1 + (writes / 5)) * scenario.CrashStrideFactor;
-
-    /// <summary>
-    /// Returns the crash timings to test for a write: <c>true</c> to crash before the write, and <c>false</c> to crash
-    /// after it. A crash before a write is almost equivalent to a crash after the previous write. By default, it is
-    /// therefore tested only for the first write.
-    /// </summary>
-    static bool[] CrashTimings(int write) => ConfiguredStride is not null || write == 0 ? [true, false] : [false];
+    static IEnumerable<(int Write, bool Before)> AllCrashPoints(Scenario scenario, List<string> writes)
+    {
+        var shared = writes.Zip(BootstrapWrites.Value).TakeWhile(pair => pair.First == pair.Second).Count();
+        var first = scenario.Name == "bootstrap" ? 0 : Math.Max(0, shared - 1);
+        var selected = Seeds.One() % 4;
+        return Enumerable
+            .Range(first, writes.Count - first)
+            .SelectMany(write => write % 4 == selected ? new[] { (write, true), (write, false) } : [(write, false)]);
+    }
 
     public static TheoryData<string> Scenarios => [.. Scenario.Names];
 
@@ -37,21 +48,18 @@ public sealed class CrashTests(ITestOutputHelper output)
         using var baseline = new Simulation();
         scenario.Run(baseline);
         var expected = WorldState.Of(baseline);
-        var writes = baseline.Writes.Writes.ToList();
+        List<string> writes = [.. baseline.Writes.Writes.Select(write => $"{write}")];
         baseline.Run(TimeSpan.FromMinutes(10));
         Assert.Empty(baseline.Writes.Writes.Skip(writes.Count));
         output.WriteLine($"{writes.Count} writes: {string.Join(", ", writes)}");
         var crashPoints =
-            from write in Enumerable.Range(0, writes.Count)
-            where write % Stride(scenario, writes.Count) == 0
-            from before in CrashTimings(write)
-            select (write, before);
+            Selection.Current.Tier == 3 ? AllCrashPoints(scenario, writes) : FewCrashPoints(scenario, writes);
         // Each crash point runs in its own simulation.
-        var failures = (ConfiguredStride is null ? crashPoints.TakeLast(2) : crashPoints)
+        var failures = crashPoints
             .AsParallel()
             .AsOrdered()
             .Select(crashPoint =>
-                RunWithCrash(scenario, expected, crashPoint.write, crashPoint.before, $"{writes[crashPoint.write]}")
+                RunWithCrash(scenario, expected, crashPoint.Write, crashPoint.Before, writes[crashPoint.Write])
             )
             .Where(failure => failure is not null)
             .ToList();
