@@ -27,6 +27,12 @@ sealed class BackpressureReader(
     /// permits in use between two polls.
     /// </summary>
     const int MaxQueuedRequests = 64;
+
+    /// <summary>
+    /// The number of requests that may wait for a thread although their client has no memory left. They are rejected
+    /// when they start.
+    /// </summary>
+    const int MinUnstartedRequests = 16;
     const int MaxPolls = 200;
 
     /// <summary>
@@ -88,7 +94,15 @@ sealed class BackpressureReader(
         inner.Complete(exception);
     }
 
-    int AvailableSlots =>
+    int AvailableSlots => (int)Math.Min(PermitSlots, MemorySlots);
+
+    /// <summary>
+    /// Kestrel buffers the data of a request before the request starts and can be rejected. An unlimited burst would
+    /// exhaust the client's memory, so that even the requests that fit were rejected, or the connection was closed.
+    /// </summary>
+    long MemorySlots => Math.Max(client.Memory.RequestHeadroom, MinUnstartedRequests) - client.CurrentClient.Unstarted;
+
+    int PermitSlots =>
         requests.Available(client.CurrentClient, client.CurrentClient.Unstarted)
         + MaxQueuedRequests
         - Math.Max(0, client.CurrentClient.Partial - MaxPartialRequests);

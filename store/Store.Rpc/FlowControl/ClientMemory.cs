@@ -45,7 +45,14 @@ public sealed class ClientMemory(long maxBytes)
     public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(maxBytes / 8, 32 << 20));
 
     public bool HasCapacity(Client client, MemoryUse use) =>
-        client.ChargedBytes is var held && (held < GuaranteedBytes || held < (int)use * (maxBytes / 8 * 7 - Bytes));
+        client.ChargedBytes < GuaranteedBytes || Headroom(client, use) > 0;
+
+    /// <summary>
+    /// Returns the bytes that a client can allocate until it reaches its threshold, which falls with the free memory.
+    /// The result is negative if the client is above the threshold.
+    /// </summary>
+    public long Headroom(Client client, MemoryUse use) =>
+        ((int)use * (maxBytes / 8 * 7 - Bytes) - client.ChargedBytes) / ((int)use + 1);
 
     /// <summary>
     /// Records the current memory usage of a connection and closes connections if the total exceeds the limit.

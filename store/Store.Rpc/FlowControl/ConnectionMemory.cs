@@ -59,6 +59,10 @@ public sealed class ConnectionMemory(
 
     public bool HasCapacity(MemoryUse use) => clientMemory.HasCapacity(Client, use);
 
+    /// <summary>The number of new requests that fit into the client's share if each of them fills its window.</summary>
+    public long RequestHeadroom =>
+        clientMemory.Headroom(Client, MemoryUse.Request) / (CallBytes + GrpcFrame.SmallMessageBytes);
+
     /// <summary>
     /// Charges memory to the connection if the client has not exhausted its share. To release the memory, call
     /// <see cref="Add"/> with a negative value.

@@ -67,6 +67,26 @@ public sealed class BackpressureReaderTests : IDisposable
         Assert.Equal(10, Consume(await read));
     }
 
+    [Theory]
+    [InlineData(30 << 20, 150, 200)]
+    [InlineData(50 << 20, 16, 16)]
+    public async Task A_burst_of_requests_is_left_unread_if_their_windows_exceed_the_memory_of_the_client(
+        int usedBytes,
+        int minRequests,
+        int maxRequests
+    )
+    {
+        client.Memory.Add(usedBytes);
+        await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
+        var consumed = 0;
+        while (input.TryRead(out var read))
+            consumed += Consume(read);
+        Assert.InRange(consumed, minRequests, maxRequests);
+
+        client.MarkStarted();
+        Assert.Equal(1, Consume(await input.ReadAsync(TestContext.Current.CancellationToken)));
+    }
+
     /// <summary>Each partial request uses a few kilobytes of memory and requires no authentication.</summary>
     [Fact]
     public async Task Thousands_of_partial_requests_abort_their_connection()
