@@ -67,6 +67,7 @@ public sealed class KubernetesMoveCrashTests(ITestOutputHelper output)
     async Task<int> KillAtEveryStepAsync(string[] flags, CancellationToken stop)
     {
         var steps = new HashSet<string>(StringComparer.Ordinal);
+        var elapsed = Stopwatch.StartNew();
         while (!stop.IsCancellationRequested)
         {
             using var process = StartOperator(flags);
@@ -75,7 +76,8 @@ public sealed class KubernetesMoveCrashTests(ITestOutputHelper output)
             {
                 if (StepOf(line) is not { } step || !steps.Add(step))
                     continue;
-                output.WriteLine($"{(process.HasExited ? "already killed" : "killed")} at: {step}");
+                var verb = process.HasExited ? "already killed" : "killed";
+                output.WriteLine($"{elapsed.Elapsed.TotalSeconds:0.0} s: {verb} at: {step}");
                 process.Kill();
                 await process.WaitForExitAsync(CancellationToken.None);
             }

@@ -115,6 +115,9 @@ static class StructuralSchema
                 yield return error;
         }
 
+        var isSet = (string?)schema["x-kubernetes-list-type"] == "set";
+        if (isSet && list.DistinctBy(item => item?.ToJsonString()).Count() < list.Count)
+            yield return $"{path}: has duplicate items";
         if (schema["x-kubernetes-list-map-keys"] is not JsonArray keys)
             yield break;
         var ids = list.Select(item => string.Join('/', keys.Select(key => item?[(string)key!]?.ToJsonString())))

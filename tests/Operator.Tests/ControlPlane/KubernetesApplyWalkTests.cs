@@ -25,7 +25,7 @@ public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelp
     {
         var @namespace = await plane.CreateNamespaceAsync();
         await using var process = new OperatorProcess("one", @namespace);
-        foreach (var seed in Seeds.For(fixedCount: 0, newCount: 2, soakCount: 20))
+        foreach (var seed in Seeds.For(fixedCount: 0, newCount: 2, soakCount: 20, regressions: 268572615))
             await WalkAsync(seed, new Manifests(plane, @namespace), process);
     }
 

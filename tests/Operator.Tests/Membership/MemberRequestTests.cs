@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Operator.Api;
 using Operator.Core.Membership;
 using Operator.Core.Model;
@@ -130,10 +129,5 @@ public sealed class MemberRequestTests : IDisposable
     void RunUntil(Func<bool> reached) =>
         simulation.RunUntil(reached, TimeSpan.FromMinutes(5), () => simulation.Describe("orders"));
 
-    void Annotate(string key, string value)
-    {
-        var cluster = (JsonObject)simulation.Table.Get("storeclusters", Simulation.Key("orders"))!.DeepClone();
-        cluster["metadata"]!["annotations"] = new JsonObject { [key] = value };
-        simulation.Table.Put("storeclusters", cluster);
-    }
+    void Annotate(string key, string value) => simulation.Annotate("orders", key, value);
 }

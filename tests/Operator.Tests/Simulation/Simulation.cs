@@ -134,6 +134,17 @@ sealed class Simulation : IDisposable
         );
     }
 
+    /// <summary>Replaces a StoreCluster's annotations with one. A <c>null</c> value removes all of them.</summary>
+    public void Annotate(string name, string key, string? value)
+    {
+        var changed = (JsonObject)table.Get("storeclusters", Key(name))!.DeepClone();
+        if (value is null)
+            changed["metadata"]!.AsObject().Remove("annotations");
+        else
+            changed["metadata"]!["annotations"] = new JsonObject { [key] = value };
+        table.Put("storeclusters", changed);
+    }
+
     public void InstallCertManager()
     {
         table.Unknown.Remove("certificates");

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Operator.Api;
 using Operator.Core.Model;
 using Operator.Core.Tls;
@@ -113,12 +112,7 @@ public sealed class ClientOverlapTests : IDisposable
         simulation.Run(TimeSpan.FromMinutes(2));
     }
 
-    void Confirm(string key)
-    {
-        var cluster = (JsonObject)simulation.Table.Get("storeclusters", Simulation.Key(Orders))!.DeepClone();
-        cluster["metadata"]!["annotations"] = new JsonObject { [Annotations.ConfirmCARotation] = key };
-        simulation.Table.Put("storeclusters", cluster);
-    }
+    void Confirm(string key) => simulation.Annotate(Orders, Annotations.ConfirmCARotation, key);
 
     void RunUntilRotated(SimulatedClient client) => RunUntil(() => Status.ClientRotation is null, client);
 

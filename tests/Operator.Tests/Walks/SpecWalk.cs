@@ -392,25 +392,12 @@ sealed class SpecWalk : IWalk
 
         if (externalCertificates.Affects(spec) && AssertFaultReported(cluster))
             return;
-        if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == TlsReasons.CARotationPending) == true)
-        {
-            // The overlap gives applications days to load the new CA, so the rotation is still in progress.
-            Assert.Equal(
-                ("True", "CARotating"),
-                (
-                    Condition(cluster, ConditionTypes.CertificatesReady).Status,
-                    Condition(cluster, ConditionTypes.CertificatesReady).Reason
-                )
-            );
-            return;
-        }
-
         var fresh = FreshCluster.Of(CrdAdmission.WithDefaults(this.spec!), VolumeSizeForQuota(spec));
         if (!fresh.Ready)
         {
             // An existing cluster keeps serving with its current certificates and with the previous root password.
             // AuthReady is absent from a cluster without authentication.
-            ready = cluster.Status.Conditions!.FirstOrDefault(condition =>
+            ready = cluster.Status!.Conditions!.FirstOrDefault(condition =>
                 condition is { Type: ConditionTypes.CertificatesReady or ConditionTypes.AuthReady, Status: "False" }
             ) ?? ready;
             Assert.True(
@@ -434,7 +421,25 @@ sealed class SpecWalk : IWalk
             Assert.Equal(StorageReasons.StorageChangeUnsupported, blocked.Reason)
         );
         Assert.Single(simulation.Safety.ActiveGroups);
+        if (cluster.Status.Tls?.ClientRotation is { Phase: RotationStatus.WaitingForClients } rotation)
+            ConfirmRotation(rotation);
         CrashTests.AssertSameState(fresh.State, WorldState.WithoutHistory(simulation), "compared with a new cluster");
+    }
+
+    /// <summary>Ends the overlap of two client CAs, which would otherwise last for months, as a user does.</summary>
+    void ConfirmRotation(RotationStatus rotation)
+    {
+        var condition = Condition(simulation.Cluster(Scenario.Cluster), ConditionTypes.CertificatesReady);
+        Assert.Equal(("True", nameof(TlsReasons.CARotationPending)), (condition.Status, condition.Reason));
+        Log("the rotation of the client CA is confirmed");
+        simulation.Annotate(Scenario.Cluster, Annotations.ConfirmCARotation, rotation.Replaces);
+        simulation.RunUntil(
+            () => simulation.Cluster(Scenario.Cluster).Status!.Tls!.ClientRotation is null,
+            TimeSpan.FromMinutes(10),
+            () => simulation.Describe(Scenario.Cluster)
+        );
+        simulation.Annotate(Scenario.Cluster, Annotations.ConfirmCARotation, null);
+        Assert.True(simulation.RunUntilIdle(IdlePeriod, TimeSpan.FromMinutes(10)), "not idle after the rotation");
     }
 
     /// <summary>
