@@ -14,6 +14,7 @@ sealed class FuzzHarness(MemberProcess member)
 {
     const long MaxGrowthBytes = 64 << 20;
     const int DescriptorTolerance = 16;
+    static readonly ByteString Witness = ByteString.CopyFromUtf8("witness");
     static readonly TimeSpan MaxSettleTime = TimeSpan.FromSeconds(30);
 
     /// <summary>The deadline for each request of the well-behaved client, with headroom for a busy machine.</summary>
@@ -63,9 +64,11 @@ sealed class FuzzHarness(MemberProcess member)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var goodClient = RunGoodClientAsync(stop.Token);
         await attack();
+        await MergeTableFilesAsync(cancellationToken);
         await SettleAsync(() => true, cancellationToken);
         var (bytes, descriptors) = (member.ResidentBytes(), Descriptors());
         await attack();
+        await MergeTableFilesAsync(cancellationToken);
         await SettleAsync(
             () =>
                 Descriptors() <= descriptors + DescriptorTolerance && member.ResidentBytes() <= bytes + MaxGrowthBytes,
@@ -97,6 +100,22 @@ sealed class FuzzHarness(MemberProcess member)
         return (served, slowest, member.ResidentBytes() - bytes);
     }
 
+    /// <summary>
+    /// Every defragmentation in an attack writes a small table file, which the engine keeps open until a compaction
+    /// merges it. Files that a leaked iterator holds stay open afterward.
+    /// </summary>
+    async Task MergeTableFilesAsync(CancellationToken cancellationToken)
+    {
+        using var channel = member.NewChannel();
+        var kv = new KV.KVClient(channel);
+        var put = await kv.PutAsync(new() { Key = Witness }, cancellationToken: cancellationToken);
+        await kv.CompactAsync(
+            new() { Revision = put.Header.Revision, Physical = true },
+            cancellationToken: cancellationToken
+        );
+        await new Maintenance.MaintenanceClient(channel).DefragmentAsync(new(), cancellationToken: cancellationToken);
+    }
+
     /// <summary>Runs the well-behaved client. Any request that fails or times out fails the test.</summary>
     async Task<(int Served, TimeSpan Slowest)> RunGoodClientAsync(CancellationToken stop)
     {
@@ -108,14 +127,14 @@ sealed class FuzzHarness(MemberProcess member)
         {
             await TimedAsync(
                 kv.PutAsync(
-                    new PutRequest { Key = ByteString.CopyFromUtf8("witness") },
+                    new PutRequest { Key = Witness },
                     deadline: DateTime.UtcNow + RequestTimeout,
                     cancellationToken: CancellationToken.None
                 ).ResponseAsync
             );
             await TimedAsync(
                 kv.RangeAsync(
-                    new RangeRequest { Key = ByteString.CopyFromUtf8("witness") },
+                    new RangeRequest { Key = Witness },
                     deadline: DateTime.UtcNow + RequestTimeout,
                     cancellationToken: CancellationToken.None
                 ).ResponseAsync
