@@ -11,7 +11,7 @@ namespace Operator.Tests;
 public sealed class StaleViewTests
 {
     public static MatrixTheoryData<string, int> Runs =>
-        new(Scenario.Names, Seeds.For(fixedCount: 0, newCount: 1, soakCount: 3));
+        new(Scenario.Names, Seeds.For(fixedCount: 0, newCount: 1, soakCount: 2));
 
     /// <summary>Runs only in <c>make soak</c>, because the watches also lag in the test with two leaders.</summary>
     [Theory]

@@ -410,6 +410,13 @@ sealed class RestoreWalk : IWalk
         }
 
         Apply(HealthySpec);
+        // The kubelet retries a failed restore with a backoff of up to five minutes, during which the operator is idle.
+        if (!waiting)
+            simulation.RunUntil(
+                () => simulation.ReasonOf(Scenario.Cluster) != Reason.RestoreFailed,
+                TimeSpan.FromMinutes(10),
+                Describe
+            );
         return waiting || Text(Cluster.Spec) != before;
     }
 

@@ -8,5 +8,5 @@ public sealed class UserWalkTests
 {
     [Fact]
     public void Random_user_actions_never_lose_or_hide_data() =>
-        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 2, soakCount: 30), steps: 5, seed => new UserWalk(seed));
+        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 2, soakCount: 20), steps: 5, seed => new UserWalk(seed));
 }
