@@ -22,6 +22,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
     readonly Lock gate = new();
     readonly ConnectionSlot? slot = connection.Features.Get<ConnectionSlot>();
+    readonly long openedAt = clients.Time.GetTimestamp();
+    bool isClosing;
     Client? peer;
     KnownToken? known;
 
@@ -155,11 +157,23 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         return false;
     }
 
-    /// <summary>Closes the connection after its running requests. The client sends new ones on another.</summary>
+    /// <summary>
+    /// Closes the connection after its running requests and the <see cref="ReconnectBackoff"/>. The client sends new
+    /// requests on another.
+    /// </summary>
     public void RequestClose(string reason)
     {
+        if (Interlocked.Exchange(ref isClosing, true))
+            return;
         LogClose(reason);
-        connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        if (connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } lifetime)
+            _ = CloseAfterAsync(lifetime, clients.Reconnects.NextDelay(openedAt));
+    }
+
+    async Task CloseAfterAsync(IConnectionLifetimeNotificationFeature lifetime, TimeSpan delay)
+    {
+        await Task.Delay(delay, clients.Time);
+        lifetime.RequestClose();
     }
 
     /// <inheritdoc cref="ConnectionSlot.LogClose"/>

@@ -26,6 +26,10 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
 
     public EndpointConnections Endpoints { get; } = new();
 
+    internal TimeProvider Time => time;
+
+    internal ReconnectBackoff Reconnects { get; } = new(time);
+
     /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
     public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
 
