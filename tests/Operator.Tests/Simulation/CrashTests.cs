@@ -47,8 +47,8 @@ public sealed class CrashTests(ITestOutputHelper output)
         var scenario = Scenario.Of(name);
         using var baseline = new Simulation();
         scenario.Run(baseline);
-        var expected = WorldState.Of(baseline);
         List<string> writes = [.. baseline.Writes.Writes.Select(write => $"{write}")];
+        var expected = FinalState(baseline);
         baseline.Run(TimeSpan.FromMinutes(10));
         Assert.Empty(baseline.Writes.Writes.Skip(writes.Count));
         output.WriteLine($"{writes.Count} writes: {string.Join(", ", writes)}");
@@ -79,11 +79,18 @@ public sealed class CrashTests(ITestOutputHelper output)
             {
                 scenario.Run(simulation);
                 Assert.Equal(1, simulation.Crashes);
-                AssertSameState(expected, WorldState.Of(simulation), at);
+                AssertSameState(expected, FinalState(simulation), at);
             })
                 is { } failure
             ? $"{at}: {failure.Message}"
             : null;
+    }
+
+    /// <summary>A crash can follow the write that ends a scenario, so a restarted operator gets to run first.</summary>
+    static string FinalState(Simulation simulation)
+    {
+        simulation.Run(TimeSpan.FromMilliseconds(400));
+        return WorldState.Of(simulation);
     }
 
     internal static void AssertSameState(string expected, string actual, string when)
