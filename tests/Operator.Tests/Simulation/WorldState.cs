@@ -109,6 +109,8 @@ static class WorldState
                 continue;
             if (name == $"secrets/{ExternalCertificates.Name}" || IsLeftByCertManager(simulation, name, item))
                 continue;
+            if (IsRetainedFromAnotherIssuer(simulation, name, item))
+                continue;
             if (name.StartsWith("pods/", StringComparison.Ordinal))
                 RemoveBootstrapFlags(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
@@ -149,6 +151,20 @@ static class WorldState
         && (string?)(item["metadata"]!["annotations"] as JsonObject)?[ManagedCertificates.NameAnnotation]
             is { } certificate
         && simulation.Table.Get("certificates", Simulation.Key(certificate)) is null;
+
+    /// <summary>
+    /// Returns whether the object is a self-signed Secret that outlived its StoreCluster, whose successor has another
+    /// issuer. The operator never deletes it, because clients may still depend on that CA.
+    /// </summary>
+    static bool IsRetainedFromAnotherIssuer(Simulation simulation, string name, JsonObject item) =>
+        item["metadata"]!["annotations"]?[Annotations.ClusterToken] is not null
+        && TlsSides.All.Any(side =>
+            !simulation.Cluster(Scenario.Cluster).Spec.Issuer(side).IsSelfSigned
+            && (
+                name == $"secrets/{SecretNames.CA(Scenario.Cluster, side)}"
+                || (side == TlsSide.Client && name == $"secrets/{SecretNames.Applications(Scenario.Cluster)}")
+            )
+        );
 
     static int Number(string member) =>
         int.Parse(member[(member.LastIndexOf('-') + 1)..], CultureInfo.InvariantCulture);
