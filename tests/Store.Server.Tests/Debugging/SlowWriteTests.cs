@@ -28,6 +28,8 @@ public sealed class SlowWriteTests
         var requests = "";
         while (!requests.Contains(RequestSteps.Receiving, StringComparison.Ordinal))
             requests = await RequestsAsync(store.DataDirectory);
+        // This is the injected delay. It must exceed an fsync on a busy disk to be the cause.
+        await Task.Delay(TimeSpan.FromSeconds(2), Token);
         rest.SetResult();
         Assert.Equal(HttpStatusCode.OK, await sending);
         Assert.Equal(0, await store.StopAsync());
