@@ -15,6 +15,7 @@ namespace Store.Rpc.Calls;
 public sealed class RpcCall(HttpContext http, RpcMethod method)
 {
     long chargedBytes;
+    long windowBytes;
 
     public HttpContext Http => http;
 
@@ -120,6 +121,24 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     }
 
     public void ReleaseCharges() => Charge(-chargedBytes);
+
+    /// <summary>
+    /// Reserves buffer memory for the current request message, unless it is already reserved. Returns <c>false</c> if
+    /// the client has exhausted its share.
+    /// </summary>
+    public bool TryReserveWindow(long bytes)
+    {
+        if (windowBytes == 0 && Connection?.Memory.TryAddWindow(bytes) != false)
+            windowBytes = bytes;
+        return windowBytes > 0;
+    }
+
+    public void ReleaseWindow()
+    {
+        if (windowBytes > 0)
+            Connection?.Memory.RemoveWindow(windowBytes);
+        windowBytes = 0;
+    }
 
     /// <summary>Acquires a permit from a limiter and records the wait time for the slow request log.</summary>
     public ValueTask<FairLimiter.Permit> AcquireAsync(

@@ -27,12 +27,6 @@ sealed class BackpressureReader(
     /// permits in use between two polls.
     /// </summary>
     const int MaxQueuedRequests = 64;
-
-    /// <summary>
-    /// The number of requests that may wait for a thread although their client has no memory left. They are rejected
-    /// when they start.
-    /// </summary>
-    const int MinUnstartedRequests = 16;
     const int MaxPolls = 200;
 
     /// <summary>
@@ -59,7 +53,7 @@ sealed class BackpressureReader(
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (!hasUnexaminedData && AvailableSlots <= 0)
+        if (MustWait)
             return ThrottleAsync(cancellationToken);
         var read = inner.ReadAsync(cancellationToken);
         return read.IsCompletedSuccessfully ? new(LimitResult(read.Result)) : WaitAsync(read);
@@ -67,7 +61,7 @@ sealed class BackpressureReader(
 
     public override bool TryRead(out ReadResult result)
     {
-        if ((!hasUnexaminedData && AvailableSlots <= 0) || !inner.TryRead(out result))
+        if (MustWait || !inner.TryRead(out result))
         {
             result = default;
             return false;
@@ -94,15 +88,9 @@ sealed class BackpressureReader(
         inner.Complete(exception);
     }
 
-    int AvailableSlots => (int)Math.Min(PermitSlots, MemorySlots);
+    bool MustWait => !hasUnexaminedData && (AvailableSlots <= 0 || client.Memory.IsOverrun);
 
-    /// <summary>
-    /// Kestrel buffers the data of a request before the request starts and can be rejected. An unlimited burst would
-    /// exhaust the client's memory, so that even the requests that fit were rejected, or the connection was closed.
-    /// </summary>
-    long MemorySlots => Math.Max(client.Memory.RequestHeadroom, MinUnstartedRequests) - client.CurrentClient.Unstarted;
-
-    int PermitSlots =>
+    int AvailableSlots =>
         requests.Available(client.CurrentClient, client.CurrentClient.Unstarted)
         + MaxQueuedRequests
         - Math.Max(0, client.CurrentClient.Partial - MaxPartialRequests);
@@ -111,6 +99,10 @@ sealed class BackpressureReader(
 
     async ValueTask<ReadResult> ThrottleAsync(CancellationToken cancellationToken)
     {
+        // Lets the handlers reject the excess requests of a burst before their data forces the connection to close.
+        // The pause is short, because admitted requests free their memory only after the rest of their data is read.
+        if (client.Memory.IsOverrun)
+            await Task.Delay(PollInterval, cancellationToken);
         var polls = 0;
         for (; AvailableSlots <= 0 && polls < MaxPolls && !closed.IsCancellationRequested; polls++)
             await Task.Delay(PollInterval, cancellationToken);

@@ -35,6 +35,11 @@ public sealed class Client(string name)
         set => Volatile.Write(ref chargedBytes, value);
     }
 
+    /// <summary>
+    /// The sum of <see cref="ConnectionUsage.UnreservedBytes"/>, protected by the lock of <see cref="ClientMemory"/>.
+    /// </summary>
+    internal long UnreservedBytes { get; set; }
+
     /// <summary>The timestamp of the most recent lookup of this client.</summary>
     public long LastSeenTimestamp { get; set; }
 

@@ -25,8 +25,9 @@ public enum MemoryUse
 /// A client can allocate more only while its usage is below a multiple of the free memory. Network switches use the
 /// same dynamic thresholds for their shared buffers. With this scheme, a single client can use most of the memory, but
 /// some memory stays free regardless of the number of clients. A client with low usage is always served. The total can
-/// still exceed the limit, because HTTP/2 flow control lets clients send some data in advance. In that case,
-/// connections are closed, starting with the largest connection of the client that uses the most memory.
+/// still exceed the limit, because HTTP/2 flow control lets clients send some data in advance. Such a connection is
+/// first read more slowly. If that does not help, connections are closed, starting with the largest connection of the
+/// client that uses the most memory.
 /// </remarks>
 public sealed class ClientMemory(long maxBytes)
 {
@@ -34,7 +35,7 @@ public sealed class ClientMemory(long maxBytes)
     const long GuaranteedBytes = 256 << 10;
 
     readonly Lock gate = new();
-    readonly Dictionary<ConnectionMemory, Usage> usages = [];
+    readonly Dictionary<ConnectionMemory, (Client Client, ConnectionUsage Usage)> usages = [];
     long bytes;
 
     /// <summary>The memory held by open connections, which can be reclaimed by closing them.</summary>
@@ -44,15 +45,36 @@ public sealed class ClientMemory(long maxBytes)
 
     public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(maxBytes / 8, 32 << 20));
 
-    public bool HasCapacity(Client client, MemoryUse use) =>
-        client.ChargedBytes < GuaranteedBytes || Headroom(client, use) > 0;
+    /// <summary>Whether only the margin for data that clients send in advance is left.</summary>
+    public bool IsFull => Bytes > SharedBytes;
 
-    /// <summary>
-    /// Returns the bytes that a client can allocate until it reaches its threshold, which falls with the free memory.
-    /// The result is negative if the client is above the threshold.
-    /// </summary>
-    public long Headroom(Client client, MemoryUse use) =>
-        ((int)use * (maxBytes / 8 * 7 - Bytes) - client.ChargedBytes) / ((int)use + 1);
+    long SharedBytes => maxBytes / 8 * 7;
+
+    /// <summary>Returns whether the client of a connection is below its threshold.</summary>
+    /// <remarks>
+    /// A client's own unreserved request data does not count against its requests. Its amount depends on how far the
+    /// connection is ahead of the handlers, so counting it would reject requests that fit, depending on scheduling.
+    /// </remarks>
+    public bool HasCapacity(ConnectionMemory connection, MemoryUse use)
+    {
+        var client = connection.Client;
+        if (IsBelowThreshold(client, use, ignoredBytes: 0))
+            return true;
+        if (use != MemoryUse.Request)
+            return false;
+        lock (gate)
+        {
+            Update(connection);
+            return IsBelowThreshold(client, use, client.UnreservedBytes);
+        }
+    }
+
+    bool IsBelowThreshold(Client client, MemoryUse use, long ignoredBytes)
+    {
+        var used = client.ChargedBytes - ignoredBytes;
+        var free = SharedBytes - Bytes + ignoredBytes;
+        return used < GuaranteedBytes || used < (int)use * free;
+    }
 
     /// <summary>
     /// Records the current memory usage of a connection and closes connections if the total exceeds the limit.
@@ -67,37 +89,39 @@ public sealed class ClientMemory(long maxBytes)
         }
     }
 
+    /// <summary>Applies only the difference, so that readers without the lock never miss the connection.</summary>
     void Refresh(ConnectionMemory connection)
     {
-        if (usages.Remove(connection, out var old))
-            Add(old, -old.Bytes);
-        var (balance, isClosed) = connection.Report();
-        var usage = new Usage(connection.Client, balance, isClosed);
-        if (usage.Bytes <= 0)
-            return;
-        usages.Add(connection, usage);
-        Add(usage, balance);
+        var client = connection.Client;
+        if (usages.Remove(connection, out var old) && old.Client != client)
+        {
+            Replace(old.Client, old.Usage, current: default);
+            old = default;
+        }
+        var usage = connection.Report();
+        Replace(client, old.Usage, usage);
+        if (usage.Bytes != 0)
+            usages.Add(connection, (client, usage));
     }
 
-    void Add(Usage usage, long added)
+    void Replace(Client client, ConnectionUsage old, ConnectionUsage current)
     {
-        usage.Client.ChargedBytes += added;
-        openBytes += usage.IsClosed ? 0 : added;
-        Volatile.Write(ref bytes, bytes + added);
+        client.ChargedBytes += current.Bytes - old.Bytes;
+        client.UnreservedBytes += current.UnreservedBytes - old.UnreservedBytes;
+        openBytes += current.OpenBytes - old.OpenBytes;
+        Volatile.Write(ref bytes, bytes + current.Bytes - old.Bytes);
     }
 
     void Shed()
     {
-        while (openBytes > maxBytes / 8 * 7)
+        while (openBytes > SharedBytes)
         {
             var largest = usages
-                .MaxBy(each => (!each.Value.IsClosed, each.Value.Client.ChargedBytes, each.Value.Bytes))
+                .MaxBy(each => (!each.Value.Usage.IsClosed, each.Value.Client.ChargedBytes, each.Value.Usage.Bytes))
                 .Key;
             largest.Abort();
             Refresh(largest);
             FlowControlMetrics.ConnectionsShed.Add();
         }
     }
-
-    readonly record struct Usage(Client Client, long Bytes, bool IsClosed);
 }

@@ -59,6 +59,7 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
                         requests,
                         connection.ConnectionClosed
                     );
+                account.EnterConnectionContext();
                 Endpoints.Add(client);
                 try
                 {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using Store.Rpc.Wire;
 using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.FlowControl;
@@ -31,12 +30,16 @@ public sealed class ConnectionMemory(
 
     static readonly Backoff PollBackoff = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromSeconds(1), Jitter: 0);
 
+    /// <summary>Set in the execution context in which Kestrel reads a connection, and cleared in handlers.</summary>
+    static readonly AsyncLocal<ConnectionMemory?> Receiver = new();
+
     long objectBytes;
-    long bufferBytes;
+    long requestBytes;
+    long responseBytes;
 
     /// <summary>
-    /// The flow control windows of the requests that wait for memory. Their data is part of <see cref="bufferBytes"/>
-    /// once it arrives, so only the larger of the two values is charged.
+    /// The memory that admitted requests have reserved for the data that HTTP/2 flow control lets their client send.
+    /// The data is part of <see cref="requestBytes"/> once it arrives, so only the larger of the two values is charged.
     /// </summary>
     long windowBytes;
     long reported;
@@ -44,8 +47,10 @@ public sealed class ConnectionMemory(
 
     public Client Client => client();
 
-    public long Bytes =>
-        Volatile.Read(ref objectBytes) + Math.Max(Volatile.Read(ref bufferBytes), Volatile.Read(ref windowBytes));
+    public long Bytes => Measure().Bytes;
+
+    /// <summary>Whether request data arrives faster than requests take or discard it, and memory runs out.</summary>
+    public bool IsOverrun => clientMemory.IsFull && Measure().UnreservedBytes >= ReportThresholdBytes;
 
     public MemoryPool<byte> MemoryPool => this;
 
@@ -55,13 +60,19 @@ public sealed class ConnectionMemory(
     /// </summary>
     public override int MaxBufferSize => int.MaxValue;
 
-    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => clientMemory.Blocks.Rent(minBufferSize, this);
+    /// <summary>
+    /// Counts the buffers that the current execution context rents as request data. Kestrel uses one pool for both
+    /// directions, but it copies request data in the context of the connection, while handlers write the responses.
+    /// </summary>
+    public void EnterConnectionContext() => Receiver.Value = this;
 
-    public bool HasCapacity(MemoryUse use) => clientMemory.HasCapacity(Client, use);
+    /// <summary>Counts the buffers that the current execution context rents as response data.</summary>
+    public static void EnterHandlerContext() => Receiver.Value = null;
 
-    /// <summary>The number of new requests that fit into the client's share if each of them fills its window.</summary>
-    public long RequestHeadroom =>
-        clientMemory.Headroom(Client, MemoryUse.Request) / (CallBytes + GrpcFrame.SmallMessageBytes);
+    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) =>
+        clientMemory.Blocks.Rent(minBufferSize, this, Receiver.Value == this ? BufferUse.Request : BufferUse.Response);
+
+    public bool HasCapacity(MemoryUse use) => clientMemory.HasCapacity(this, use);
 
     /// <summary>
     /// Charges memory to the connection if the client has not exhausted its share. To release the memory, call
@@ -88,23 +99,23 @@ public sealed class ConnectionMemory(
     }
 
     /// <summary>Charges the connection for memory that is used by buffers. A negative value releases memory.</summary>
-    public void AddBuffer(long added)
+    public void AddBuffer(long added, BufferUse use)
     {
-        Interlocked.Add(ref bufferBytes, added);
+        Interlocked.Add(ref use == BufferUse.Request ? ref requestBytes : ref responseBytes, added);
         ReportIfChanged();
     }
 
-    /// <summary>Charges the connection for a stream window that the client is entitled to fill.</summary>
+    /// <summary>Reserves memory for request data that the client is entitled to send.</summary>
     /// <returns><c>false</c> if the client has already exhausted its share.</returns>
-    public bool TryAddWindow()
+    public bool TryAddWindow(long bytes)
     {
         if (!TryAdd(0, MemoryUse.Request))
             return false;
-        AddWindowBytes(GrpcFrame.SmallMessageBytes);
+        AddWindowBytes(bytes);
         return true;
     }
 
-    public void RemoveWindow() => AddWindowBytes(-GrpcFrame.SmallMessageBytes);
+    public void RemoveWindow(long bytes) => AddWindowBytes(-bytes);
 
     void AddWindowBytes(long added)
     {
@@ -121,7 +132,7 @@ public sealed class ConnectionMemory(
     /// <summary>
     /// Whether another response may be produced. A connection whose client reads its responses always makes progress.
     /// </summary>
-    bool CanRespond => Volatile.Read(ref bufferBytes) < ReportThresholdBytes || HasCapacity(MemoryUse.Response);
+    bool CanRespond => Volatile.Read(ref responseBytes) < ReportThresholdBytes || HasCapacity(MemoryUse.Response);
 
     /// <summary>
     /// Waits until the client has read enough of its responses that another response can be produced.
@@ -147,16 +158,24 @@ public sealed class ConnectionMemory(
         return true;
     }
 
-    /// <summary>
-    /// Returns the usage that <see cref="ClientMemory"/> records for this connection. A call that is waiting for the
-    /// Raft log can outlive its connection, so the call's memory remains charged until the call completes.
-    /// </summary>
-    internal (long Bytes, bool IsClosed) Report()
+    /// <summary>Returns the usage that <see cref="ClientMemory"/> records for this connection.</summary>
+    internal ConnectionUsage Report()
     {
-        var closed = isClosed;
-        var balance = closed ? Volatile.Read(ref objectBytes) : Bytes;
-        Volatile.Write(ref reported, balance);
-        return (balance, closed);
+        var usage = Measure();
+        Volatile.Write(ref reported, usage.Bytes);
+        return usage;
+    }
+
+    ConnectionUsage Measure()
+    {
+        var objects = Volatile.Read(ref objectBytes);
+        // A call that is waiting for the Raft log can outlive its connection, and remains charged until it completes.
+        if (isClosed)
+            return new ConnectionUsage(objects, UnreservedBytes: 0, IsClosed: true);
+        var windows = Volatile.Read(ref windowBytes);
+        var unreserved = Math.Max(0, Volatile.Read(ref requestBytes) - windows);
+        var bytes = objects + Volatile.Read(ref responseBytes) + windows + unreserved;
+        return new ConnectionUsage(bytes, unreserved, IsClosed: false);
     }
 
     /// <summary>Closes the connection on another thread, because the caller may hold Kestrel's locks.</summary>

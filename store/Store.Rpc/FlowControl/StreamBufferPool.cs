@@ -4,13 +4,20 @@ using Microsoft.Extensions.ObjectPool;
 
 namespace Store.Rpc.FlowControl;
 
+/// <summary>The direction of the data in a stream buffer.</summary>
+public enum BufferUse
+{
+    Request,
+    Response,
+}
+
 /// <summary>
 /// Pools buffers for HTTP streams and charges them to a connection while they are in use. Unlike Kestrel's pool, it
 /// retains only a bounded amount of memory after a burst.
 /// </summary>
 public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block>
 {
-    const int SmallBytes = 4 << 10;
+    internal const int SmallBytes = 4 << 10;
     const int MaxPooledBytes = 128 << 10;
 
     readonly long retainedBytes;
@@ -31,7 +38,8 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
         large = ArrayPool<byte>.Create(MaxPooledBytes, (int)Math.Max(1, retainedBytes / 4 / MaxPooledBytes));
     }
 
-    public IMemoryOwner<byte> Rent(int minBytes, ConnectionMemory account) => blocks.Get().Open(minBytes, account);
+    public IMemoryOwner<byte> Rent(int minBytes, ConnectionMemory account, BufferUse use) =>
+        blocks.Get().Open(minBytes, account, use);
 
     public override Block Create() => new(this);
 
@@ -42,16 +50,18 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
         readonly byte[] small = new byte[SmallBytes];
         byte[]? larger;
         ConnectionMemory? account;
+        BufferUse use;
 
         public Memory<byte> Memory => larger ?? small;
 
         int Bytes => SmallBytes + (larger?.Length ?? 0);
 
-        public Block Open(int minBytes, ConnectionMemory charged)
+        public Block Open(int minBytes, ConnectionMemory charged, BufferUse chargedAs)
         {
             larger = minBytes > SmallBytes ? pool.large.Rent(minBytes) : null;
             account = charged;
-            charged.AddBuffer(Bytes);
+            use = chargedAs;
+            charged.AddBuffer(Bytes, use);
             return this;
         }
 
@@ -59,7 +69,7 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
         {
             if (account is not { } charged)
                 return;
-            charged.AddBuffer(-Bytes);
+            charged.AddBuffer(-Bytes, use);
             if (larger is not null)
                 pool.large.Return(larger);
             (account, larger) = (null, null);

@@ -26,6 +26,7 @@ public sealed class RequestRouter(
     public Task InvokeAsync(HttpContext http)
     {
         http.Features.Get<ClientConnection>()?.MarkStarted();
+        ConnectionMemory.EnterHandlerContext();
         var listener = http.Features.GetRequiredFeature<Listener>();
         if (!GrpcHeaders.IsGrpc(http.Request))
             return ServeHttpAsync(http, listener);

@@ -26,6 +26,7 @@ sealed class DecodingStage : RpcStage
             call.Payload = default;
             call.Http.Request.BodyReader.AdvanceTo(call.PayloadEnd);
             call.PayloadEnd = default;
+            call.ReleaseWindow();
         }
     }
 

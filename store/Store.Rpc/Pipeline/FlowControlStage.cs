@@ -63,6 +63,7 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
     {
         EndPending(call);
         EndIncoming(call);
+        call.ReleaseWindow();
         call.ReleaseCharges();
         if (!call.IsViaGateway)
             call.Connection?.Activity.End();

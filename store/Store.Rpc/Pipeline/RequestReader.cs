@@ -39,6 +39,8 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
                     return new Status(StatusCode.Internal, $"grpc: received unexpected payload format {format}");
                 if (bytes > maxMessageBytes)
                     return GrpcFrame.TooLarge(bytes, maxMessageBytes);
+                if (!TryReserveWindow(call, bytes))
+                    return (RpcResult)StoreError.TooManyRequests;
                 if (buffer.Length >= GrpcFrame.PrefixBytes + bytes)
                 {
                     TrafficMetrics.ReceivedBytes.Add(GrpcFrame.PrefixBytes + bytes);
@@ -66,27 +68,24 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
     }
 
     /// <summary>
-    /// Waits until the rest of a message may be received. The client can fill the stream's flow control window in the
-    /// meantime, so the whole window is charged in advance. A burst of large requests therefore ends in rejections
-    /// before it can exceed the memory limit, which would close the connection.
+    /// Reserves the part of a message that the client can send without waiting for the member. A burst of requests
+    /// therefore ends in rejections before it can exceed the memory limit, which would close the connection.
     /// </summary>
+    /// <remarks>A rejection would end a duplex stream, so only its large messages need a reservation.</remarks>
+    static bool TryReserveWindow(RpcCall call, long bytes) =>
+        bytes <= (call.Method.IsDuplex ? GrpcFrame.SmallMessageBytes : StreamBufferPool.SmallBytes)
+        || call.TryReserveWindow(Math.Min(bytes, GrpcFrame.SmallMessageBytes));
+
+    /// <summary>Waits until the rest of a message may be received.</summary>
     /// <returns><c>false</c> if the client cannot queue another request.</returns>
     async ValueTask<bool> TryAdmitAsync(RpcCall call, long bytes, CancellationToken cancellationToken)
     {
         if (bytes <= GrpcFrame.SmallMessageBytes || call.Incoming is { HasMemoryPermit: true })
             return true;
-        var memory = call.Connection?.Memory;
-        if (flow.Bytes.Requests.IsQueueFull(call.Client) || memory?.TryAddWindow() == false)
+        if (flow.Bytes.Requests.IsQueueFull(call.Client))
             return false;
-        try
-        {
-            await ReserveAsync(call, bytes, cancellationToken);
-            return true;
-        }
-        finally
-        {
-            memory?.RemoveWindow();
-        }
+        await ReserveAsync(call, bytes, cancellationToken);
+        return true;
     }
 
     /// <summary>

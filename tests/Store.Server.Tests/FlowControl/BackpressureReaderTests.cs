@@ -67,24 +67,22 @@ public sealed class BackpressureReaderTests : IDisposable
         Assert.Equal(10, Consume(await read));
     }
 
-    [Theory]
-    [InlineData(30 << 20, 150, 200)]
-    [InlineData(50 << 20, 16, 16)]
-    public async Task A_burst_of_requests_is_left_unread_if_their_windows_exceed_the_memory_of_the_client(
-        int usedBytes,
-        int minRequests,
-        int maxRequests
-    )
+    [Fact]
+    public async Task A_connection_whose_request_data_fills_the_memory_is_read_after_a_pause()
     {
-        client.Memory.Add(usedBytes);
-        await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
-        var consumed = 0;
-        while (input.TryRead(out var read))
-            consumed += Consume(read);
-        Assert.InRange(consumed, minRequests, maxRequests);
+        client.Memory.AddBuffer(60 << 20, BufferUse.Request);
+        await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
+        Assert.False(input.TryRead(out _));
+        Assert.Equal(10, Consume(await input.ReadAsync(TestContext.Current.CancellationToken)));
+    }
 
-        client.MarkStarted();
-        Assert.Equal(1, Consume(await input.ReadAsync(TestContext.Current.CancellationToken)));
+    /// <summary>The connection carries the window updates that free the responses.</summary>
+    [Fact]
+    public async Task A_connection_whose_responses_fill_the_memory_is_read_without_a_pause()
+    {
+        client.Memory.AddBuffer(60 << 20, BufferUse.Response);
+        await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
+        Assert.True(input.TryRead(out _));
     }
 
     /// <summary>Each partial request uses a few kilobytes of memory and requires no authentication.</summary>

@@ -32,11 +32,44 @@ public sealed class ClientMemoryTests
     {
         var (greedy, closed) = (new Client("greedy"), new TaskCompletionSource());
         Connect(new("other")).Add(6 * MiB);
-        Connect(greedy, closed.SetResult).AddBuffer(5 * MiB);
+        Connect(greedy, closed.SetResult).AddBuffer(5 * MiB, BufferUse.Request);
         Connect(greedy).Add(3 * MiB);
         Connect(greedy).Add(3 * MiB);
         await closed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
         Assert.Equal((12 * MiB, 6 * MiB), (memory.Bytes, greedy.ChargedBytes));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5 * MiB)]
+    [InlineData(15 * MiB)]
+    public void The_number_of_admitted_requests_does_not_depend_on_how_much_of_their_data_has_arrived(int arrivedBytes)
+    {
+        var connection = Connect(new("bursting"));
+        connection.AddBuffer(arrivedBytes, BufferUse.Request);
+        Assert.Equal(168, Enumerable.Range(0, 400).Count(_ => connection.TryAddWindow(64 << 10)));
+    }
+
+    [Fact]
+    public void Unreserved_request_data_reduces_the_memory_of_other_clients()
+    {
+        Connect(new("bursting")).AddBuffer(14 * MiB, BufferUse.Request);
+        var other = Connect(new("other"));
+        other.Add(MiB);
+        Assert.False(other.HasCapacity(MemoryUse.Request));
+    }
+
+    [Fact]
+    public void The_memory_of_a_connection_moves_to_the_user_who_authenticates_on_it()
+    {
+        var address = new Client("address");
+        var owner = address;
+        using var connection = new ConnectionMemory(memory, () => owner, _ => { });
+        connection.AddBuffer(MiB, BufferUse.Request);
+        owner = new Client("user");
+        connection.Add(MiB);
+        Assert.Equal((0, 0), (address.ChargedBytes, address.UnreservedBytes));
+        Assert.Equal((2 * MiB, MiB, 2 * MiB), (owner.ChargedBytes, owner.UnreservedBytes, memory.Bytes));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
+using Testing.Load;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -13,6 +14,10 @@ namespace Store.Server.Tests;
 public sealed class QueuedLargeRequestTests
 {
     const int Window = GrpcFrame.SmallMessageBytes;
+    const int MaxFrameBytes = 16 << 10;
+    const string Queued = "storecluster_requests_queued_total";
+    const string Rejected = "storecluster_memory_rejected_requests_total";
+    const string Closed = "storecluster_memory_closed_connections_total";
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -36,6 +41,58 @@ public sealed class QueuedLargeRequestTests
         Assert.Empty(await PutWhileBlockedAsync("4GiB", Count, valueBytes: Window + 1, "--max-client-requests=16"));
     }
 
+    /// <summary>Unlike a gRPC library, this client also sends the data of requests that were rejected.</summary>
+    [Theory]
+    [InlineData(false, 3 * Window)]
+    [InlineData(true, 3 * Window)]
+    [InlineData(true, Window)]
+    public async Task A_burst_that_outruns_the_handlers_loses_only_the_excess(bool sendsHeadersFirst, int messageBytes)
+    {
+        const int Count = 400;
+        await using var store = await StartAsync("256MiB");
+        using var connection = await RawConnection.OpenHttp2Async(store.ClientPort, Token);
+        var streams = Enumerable.Range(0, Count).Select(index => 2 * index + 1).ToList();
+        var parts = StartOfMessage(Window - 1, messageBytes).Chunk(MaxFrameBytes).ToList();
+        IEnumerable<byte[]> Data(int stream) =>
+            parts.Select(part => RawConnection.Frame(RawConnection.Data, 0, stream, part));
+        var frames = sendsHeadersFirst
+            ? streams.Select(stream => HeadersFrame(stream, "Put")).Concat(streams.SelectMany(Data))
+            : streams.SelectMany(stream => Data(stream).Prepend(HeadersFrame(stream, "Put")));
+
+        Assert.True(await connection.TrySendAsync(frames.SelectMany(frame => frame).ToArray(), Token));
+
+        // The client has 13.1 MiB. An admitted request takes 72 KiB, and one that has not sent its length takes 8 KiB.
+        await Wait.UntilAsync(async () =>
+            await store.MetricAsync(Rejected) >= Count - 190 || await store.MetricAsync(Closed) > 0
+        );
+        Assert.Equal(0, await store.MetricAsync(Closed));
+        Assert.InRange(await store.MetricAsync(Rejected), Count - 190, Count - 160);
+    }
+
+    [Fact]
+    public async Task Unread_responses_count_against_the_next_requests_of_their_client()
+    {
+        await using var store = await StartAsync("256MiB");
+        Assert.Null(await TryPutAsync(new(store.Channel), key: 0, ByteString.CopyFrom(new byte[Window / 2])));
+        var range = new RangeRequest { Key = ByteString.CopyFromUtf8("0") }.ToByteArray();
+        byte[] message = [.. StartOfMessage(GrpcFraming.PrefixSize, range.Length), .. range];
+        using var connection = await RawConnection.OpenHttp2Async(store.ClientPort, Token);
+
+        for (var sent = 0; sent < 1_000 && await store.MetricAsync(Rejected) == 0; )
+        {
+            foreach (var stream in Enumerable.Range(sent, 20).Select(index => 2 * index + 1))
+            {
+                var data = RawConnection.Frame(RawConnection.Data, RawConnection.EndStream, stream, message);
+                Assert.True(await connection.TrySendAsync((byte[])[.. HeadersFrame(stream, "Range"), .. data], Token));
+            }
+            sent += 20;
+            await Wait.UntilAsync(async () => await store.CountCallsAsync("handled", "Range") == sent);
+        }
+
+        Assert.NotEqual(0, await store.MetricAsync(Rejected));
+        Assert.Equal(0, await store.MetricAsync(Closed));
+    }
+
     /// <summary>
     /// Sends puts while an unfinished request holds all memory for the client's large requests. Cancels that request
     /// once every put is queued or has failed, and returns the errors of the puts.
@@ -47,12 +104,7 @@ public sealed class QueuedLargeRequestTests
         params string[] flags
     )
     {
-        await using var store = await MemberProcess.StartSingleAsync([
-            $"--memory-budget={budget}",
-            "--max-read-response-bytes=1048576",
-            "--client-io-timeout=10m",
-            .. flags,
-        ]);
+        await using var store = await StartAsync(budget, flags);
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         using var http = TlsClientTests.Http(null);
         using var blocker = await StartUnfinishedRequestAsync(http, store);
@@ -60,20 +112,44 @@ public sealed class QueuedLargeRequestTests
         var value = ByteString.CopyFrom(new byte[valueBytes]);
         var puts = Enumerable.Range(0, count).Select(key => TryPutAsync(kv, key, value)).ToList();
         await Wait.UntilAsync(async () =>
-            await store.MetricAsync("storecluster_requests_queued_total") + puts.Count(put => put.IsCompleted) >= count
+            await store.MetricAsync(Queued) + puts.Count(put => put.IsCompleted) >= count
         );
         blocker.Abort();
         return [.. (await Task.WhenAll(puts).WaitAsync(TimeSpan.FromMinutes(1), Token)).OfType<string>()];
     }
 
-    /// <summary>Starts a put of 1 MiB and sends only a part of it.</summary>
+    static Task<MemberProcess> StartAsync(string budget, params string[] flags) =>
+        MemberProcess.StartSingleAsync([
+            $"--memory-budget={budget}",
+            "--max-read-response-bytes=1048576",
+            "--client-io-timeout=10m",
+            .. flags,
+        ]);
+
+    static byte[] HeadersFrame(int stream, string method) =>
+        RawConnection.Frame(
+            RawConnection.Headers,
+            RawConnection.EndHeaders,
+            stream,
+            RawConnection.CallHeaders($"/etcdserverpb.KV/{method}")
+        );
+
+    /// <summary>Returns the first bytes of a gRPC message, including its prefix.</summary>
+    static byte[] StartOfMessage(int sentBytes, int messageBytes)
+    {
+        var bytes = new byte[sentBytes];
+        GrpcFraming.WritePrefix(bytes, messageBytes);
+        return bytes;
+    }
+
+    /// <summary>Starts a put of 1.9 MB and sends all but its last bytes.</summary>
     static async Task<NoisyClientTests.UnfinishedMessage> StartUnfinishedRequestAsync(
         HttpClient http,
         MemberProcess store
     )
     {
         // Flow control lets the client send this much only after the member has reserved memory for it.
-        var content = new NoisyClientTests.UnfinishedMessage([0, 0, 0x10, 0, 0, .. new byte[4 * Window]]);
+        var content = new NoisyClientTests.UnfinishedMessage(StartOfMessage(1_900_000, 1_900_000));
         _ = http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Put", content, Token);
         await content.Started;
         return content;
