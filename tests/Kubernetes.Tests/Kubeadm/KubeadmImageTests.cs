@@ -12,7 +12,7 @@ public sealed class KubeadmImageTests : IDisposable
     readonly string storage = Directory.CreateTempSubdirectory("backups-").FullName;
 
     [Fact]
-    [Soak(Shard.Kubeadm)]
+    [Soak(Shard.KubeadmImage)]
     public Task A_cluster_on_the_image_supports_etcd_runbooks_and_point_in_time_recovery() =>
         KubeadmHosts.UseAsync(1, async hosts =>
         {
@@ -39,7 +39,7 @@ public sealed class KubeadmImageTests : IDisposable
         });
 
     [Fact]
-    [Soak(Shard.Kubeadm)]
+    [Soak(Shard.KubeadmImage)]
     public Task Three_nodes_share_backups_across_an_upgrade_and_are_restored_together() =>
         KubeadmHosts.UseAsync(3, async hosts =>
         {

@@ -26,6 +26,7 @@ public enum Shard
     KubernetesStandby,
     KubernetesOnStore,
     Kubeadm,
+    KubeadmImage,
     KubeadmKillsCopying,
     KubeadmKillsSwitching,
     KubeadmKillsJoining,
