@@ -4,6 +4,8 @@ CONFIGURATION ?= Release
 # Suppress the SDK's first-run messages, which include a misleading error if the SDK directory is read-only.
 export DOTNET_NOLOGO = 1
 export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
+# The compiler and the formatter exit before profile-guided optimization repays the cost of its instrumentation.
+export DOTNET_TieredPGO = 0
 
 # Analyzers are slower than the compiler, so they run only once, when `make test-all` builds the whole solution.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
