@@ -80,12 +80,13 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
             GrantWaiting();
         }
         FlowControlMetrics.RequestsQueued.Add();
-        await using var registration = cancellationToken.UnsafeRegister(_ => Cancel(node, cancellationToken), null);
-        await waiter.Granted.Task;
+        await using var registration = cancellationToken.UnsafeRegister(_ => Cancel(node), null);
+        if (!await waiter.IsGranted)
+            throw new OperationCanceledException(cancellationToken);
         return new(this, waiter.Share, waiter.Cost);
     }
 
-    void Cancel(LinkedListNode<FairQueueEntry> node, CancellationToken cancellationToken)
+    void Cancel(LinkedListNode<FairQueueEntry> node)
     {
         lock (gate)
         {
@@ -94,7 +95,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
             GrantWaiting();
         }
 
-        ((Waiter)node.Value).Granted.TrySetCanceled(cancellationToken);
+        ((Waiter)node.Value).Resume(granted: false);
     }
 
     void Release(FairShare share, long cost)
@@ -109,7 +110,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     void GrantWaiting()
     {
         while (queue.Waiting > 0 && queue.Next(time.GetTimestamp()) is Waiter next)
-            next.Granted.SetResult();
+            next.Resume(granted: true);
     }
 
     /// <summary>
@@ -125,9 +126,25 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         }
     }
 
-    sealed class Waiter(FairShare share, long cost) : FairQueueEntry(share, cost)
+    sealed class Waiter(FairShare share, long cost) : FairQueueEntry(share, cost), IThreadPoolWorkItem
     {
-        public TaskCompletionSource Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        readonly TaskCompletionSource<bool> resumed = new();
+        bool isGranted;
+
+        public Task<bool> IsGranted => resumed.Task;
+
+        /// <summary>Continues the request behind the work that is already waiting for a thread.</summary>
+        /// <remarks>
+        /// A task's asynchronous continuation would go to the local queue of the releasing thread, which has priority.
+        /// The threads would then pass the permits along one client's backlog, and serve no one else until it is empty.
+        /// </remarks>
+        public void Resume(bool granted)
+        {
+            isGranted = granted;
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+
+        public void Execute() => resumed.SetResult(isGranted);
     }
 }
 

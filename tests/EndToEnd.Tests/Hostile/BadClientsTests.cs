@@ -38,12 +38,13 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         var stall = StallRecorder.WatchAsync(cluster[0], finished.Token);
         var (puts, gets) = RunNormalLoad(cluster[0], Duration);
         await finished.CancelAsync();
-        output.WriteLine(await stall);
         Assert.False(bad.HasExited, "the abusive clients exited too early");
         bad.Kill();
         var seen = new Latencies();
         seen.Add((puts, gets));
         output.WriteLine($"put  {seen.Puts}\nget  {seen.Gets}");
+        if (await stall is { } recording)
+            Assert.Fail(recording);
         Assert.Equal((0, 0), (puts.Failed, gets.Failed));
         Assert.True(puts.Succeeded > 0 && gets.Succeeded > 0);
     }
@@ -175,20 +176,11 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     /// </summary>
     static async Task<Process> AttackUntilThrottledAsync(MemberProcess member, string kinds)
     {
-        using var http = new HttpClient();
-        var before = await QueuedAsync();
+        const string Queued = "storecluster_requests_queued_total";
+        var before = await member.MetricAsync(Queued);
         var bad = Attack(member, kinds, TimeSpan.FromMinutes(5), niceness: 0);
-        while (await QueuedAsync() == before)
-        {
-            Assert.False(bad.HasExited, "the member queued no request of the abusive clients");
-            await Task.Delay(100, Token);
-        }
+        await Wait.UntilAsync(async () => await member.MetricAsync(Queued) > before);
         return bad;
-
-        async Task<string> QueuedAsync() =>
-            (await http.GetStringAsync(new Uri($"{member.ClientUrl}/metrics"), Token))
-                .Split('\n')
-                .Single(line => line.StartsWith("storecluster_requests_queued_total", StringComparison.Ordinal));
     }
 
     /// <summary>

@@ -10,8 +10,9 @@ static class StallRecorder
     static readonly TimeSpan Threshold = TimeSpan.FromSeconds(4);
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Writes a key until it is stopped or a write stalls, and returns what it has recorded.</summary>
-    public static async Task<string> WatchAsync(MemberProcess member, CancellationToken stop)
+    /// <summary>Writes a key until it is stopped or a write stalls.</summary>
+    /// <returns>A message that names the recording, or <c>null</c> if no write stalled.</returns>
+    public static async Task<string?> WatchAsync(MemberProcess member, CancellationToken stop)
     {
         var probe = new PutRequest { Key = ByteString.CopyFromUtf8("probe") };
         for (; !stop.IsCancellationRequested; await Task.Delay(Interval, CancellationToken.None))
@@ -20,7 +21,7 @@ static class StallRecorder
             if (await Task.WhenAny(put, Task.Delay(Threshold, CancellationToken.None)) != put)
                 return Dump(member);
         }
-        return "No write stalled.";
+        return null;
     }
 
     /// <summary>The kernel's view distinguishes a deadlock from a slow disk and from a lack of CPU time.</summary>

@@ -49,6 +49,48 @@ public class FairLimiterTests
     }
 
     [Fact]
+    public async Task Requests_that_pass_permits_to_each_other_do_not_starve_other_work()
+    {
+        // With more work items than threads, the result does not depend on which threads the kernel preempts.
+        var count = ThreadPool.ThreadCount + 100;
+        var maxGrants = 10 * count;
+        var grants = 0;
+        using var otherWorkIsQueued = new ManualResetEventSlim();
+        var otherWork = new TaskCompletionSource();
+        var permits = new List<FairLimiter.Permit>();
+        var requests = new List<Task>();
+        for (var i = 0; i < count; i++)
+        {
+            var limits = new FairLimits(PerClient: 1, PerClientContended: 1, Total: 1, ContentionWindow: 0);
+            var limiter = new FairLimiter(limits, TimeProvider.System);
+            permits.Add(await limiter.AcquireAsync(client, 1, Token));
+            requests.AddRange(Enumerable.Range(0, count).Select(_ => KeepRequestingAsync(limiter)));
+        }
+
+        foreach (var permit in permits)
+            ThreadPool.QueueUserWorkItem(_ => permit.Dispose());
+        for (var i = 0; i < count; i++)
+            ThreadPool.QueueUserWorkItem(_ => otherWork.TrySetResult());
+        otherWorkIsQueued.Set();
+
+        await Task.WhenAll(requests);
+        Assert.InRange(grants, 0, maxGrants);
+
+        async Task KeepRequestingAsync(FairLimiter limiter)
+        {
+            while (true)
+            {
+                using var permit = await limiter.AcquireAsync(client, 1, Token);
+                if (
+                    otherWork.Task.IsCompleted
+                    || (otherWorkIsQueued.IsSet && Interlocked.Increment(ref grants) > maxGrants)
+                )
+                    return;
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_response_larger_than_the_budget_is_admitted_exclusively()
     {
         var limiter = new FlowController(new(), MemoryBudget.Default, 100, TimeProvider.System).Bytes.Responses;
