@@ -11,7 +11,7 @@ public sealed class PairTests
     [InlineData(PairScenario.Move)]
     [AlsoInSoak(Shard.ReplicationSimulation)]
     public void Two_clusters_maintain_all_guarantees_under_faults(PairScenario scenario) =>
-        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150), seed => World.Run(
+        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150, regressions: 694240383), seed => World.Run(
                 new()
                 {
                     Seed = seed,

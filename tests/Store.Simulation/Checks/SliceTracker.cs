@@ -89,7 +89,7 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
         if (running is null)
             throw new SimulationFailureException($"entry {entry.Index} is locked, but no sliced command is running");
         report.LockedCommands++;
-        return default;
+        return new SliceStep(Effective: null, Error: StoreError.KeysLocked);
     }
 
     void Count(Command command)
