@@ -116,7 +116,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         var member = cluster[0];
         await FillAsync(member);
         var (baseline, underAttack) = (new Latencies(), new Latencies());
-        var before = WarmUp(member);
+        var before = await WarmUpAsync(member);
         var peak = 0L;
         var fullRead = "";
         for (var measured = TimeSpan.Zero; measured < Duration; measured += Round)
@@ -157,8 +157,21 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     /// Runs a normal load until memory use is stable, and returns the peak resident bytes. Caches and write buffers
     /// grow by about 100 MiB in the first minute or two under any write load.
     /// </summary>
-    static long WarmUp(MemberProcess member)
+    /// <remarks>
+    /// The store retains compacted history for a while. Its first removal adds about 90 MiB without any attack, so
+    /// memory that looks stable before then is not.
+    /// </remarks>
+    static async Task<long> WarmUpAsync(MemberProcess member)
     {
+        await Wait.UntilAsync(
+            async () =>
+            {
+                RunNormalLoad(member, Round);
+                return await member.MetricAsync("etcd_debugging_mvcc_db_compaction_keys_total") > 0;
+            },
+            TimeSpan.FromMinutes(10),
+            "the member has removed old revisions"
+        );
         var peak = 0L;
         for (var (round, stable) = (0, 0); round < MaxRounds && stable < StableRounds; round++)
         {
