@@ -74,6 +74,8 @@ public sealed class UnreadResponseTests
 
         var before = store.Cpu();
         http.Dispose();
+        // A response can still arrive while the others are canceled, and would keep the connection open.
+        await Wait.UntilAsync(() => responses.All(each => each.IsCompleted));
         foreach (var response in responses.Where(each => each.IsCompletedSuccessfully))
             (await response).Dispose();
         await Wait.UntilAsync(async () => await store.CountCallsAsync("handled", "Range") == Requests);
