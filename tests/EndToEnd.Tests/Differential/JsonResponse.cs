@@ -18,6 +18,9 @@ static class JsonResponse
     /// </summary>
     public const string Result = "{\"result\":";
 
+    /// <summary>The first number of the fields that the store adds to etcd's messages (see compatibility.md).</summary>
+    const int FirstOwnField = 1000;
+
     /// <summary>The fields that etcd 3.5 does not have.</summary>
     static readonly string[] NewFields =
     [
@@ -46,10 +49,10 @@ static class JsonResponse
         revisions?.ToTenant(response);
         if (response is AuthenticateResponse authenticated)
             login = authenticated.Token;
-        return new Reply(
-            $"{ShapeOf(JsonNode.Parse(body))}\n{Normalizer.Text(Normalizer.Normalize(response))}",
-            response
-        );
+        var json = JsonNode.Parse(body)!.AsObject();
+        foreach (var field in type.Fields.InFieldNumberOrder().Where(field => field.FieldNumber >= FirstOwnField))
+            json.Remove(field.Name);
+        return new Reply($"{ShapeOf(json)}\n{Normalizer.Text(Normalizer.Normalize(response))}", response);
     }
 
     /// <summary>
