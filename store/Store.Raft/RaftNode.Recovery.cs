@@ -9,10 +9,9 @@ namespace Store.Raft;
 /// <item>The member queries a quorum of intact voters for their terms. It adds two to the highest term and uses the
 /// result as the fence term. The fence term is later than every election in which the member may have
 /// participated.</item>
-/// <item>The member sends a second round of requests, and each recipient enters the fence term before it responds. The
-/// member then picks a responder that could win an election among the responders. The last log position of that
-/// responder is called the floor. The floor includes every entry that was committed with this member's
-/// acknowledgment.</item>
+/// <item>The member moves a quorum to the fence term, with one round of requests per term. In the last round, it picks
+/// a responder that could win an election among the responders. The last log position of that responder is called the
+/// floor. The floor includes every entry that was committed with this member's acknowledgment.</item>
 /// <item>The member resumes replication. It votes only for candidates whose logs are at least as up to date as the
 /// floor. Recovery is complete when the member's on-disk log reaches the floor.</item>
 /// </list>
@@ -45,13 +44,13 @@ public sealed partial class RaftNode
     void BeginRecovery()
     {
         (Disk.Recovering, floor) = (true, null);
-        BecomeFollower(Term, NodeId.None);
-        BeginRecoveryRound(Term.Zero);
+        BeginRecoveryRound(Term.Zero, fence: Term.Zero);
     }
 
-    void BeginRecoveryRound(Term fence)
+    void BeginRecoveryRound(Term term, Term fence)
     {
-        recoveryRound = new((ulong)random.NextInt64(), fence);
+        BecomeFollower(Term.Max(Term, term), NodeId.None);
+        recoveryRound = new((ulong)random.NextInt64(), term, fence);
         SendRecoveryRequests();
     }
 
@@ -74,13 +73,14 @@ public sealed partial class RaftNode
         lastSender = message.From;
         if (message is not Message.RecoveryReply reply || current.Record(reply) is not { } end)
             return;
+        // A term begins only after a quorum has entered the previous one. If a round skipped terms and reached only one
+        // member, a later recovery of that member could end below a term in which it has granted a pre-vote.
         if (current.Fence == Term.Zero)
-        {
-            BecomeFollower(Term.Max(Term, current.HighestTerm.Next.Next), NodeId.None);
-            BeginRecoveryRound(Term);
-            return;
-        }
-        (recoveryRound, floor) = (null, end);
+            BeginRecoveryRound(Term.Max(Term, current.HighestTerm), fence: current.HighestTerm.Next.Next);
+        else if (Term < current.Fence)
+            BeginRecoveryRound(Term.Next, current.Fence);
+        else
+            (recoveryRound, floor) = (null, end);
         FinishRecoveryIfCaughtUp();
     }
 
@@ -96,14 +96,13 @@ public sealed partial class RaftNode
             return;
         if (request.Term > Term)
         {
-            var wasLeader = role.Kind == RaftRole.Leader;
+            var wasFollower = role.Kind == RaftRole.Follower;
             BecomeFollower(request.Term, NodeId.None);
             // Campaign immediately so that the cluster does not have to wait for an election timeout.
-            if (wasLeader)
+            if (!wasFollower)
                 Campaign(transfer: false);
         }
-        var end = new LogEnd(Log.LastTerm, Log.LastIndex);
-        SendWhenDurable(new Message.RecoveryReply(Id, request.From, Term, request.Nonce, end, VotersForRecovery()));
+        SendWhenDurable(new Message.RecoveryReply(Id, request.From, Term, request.Nonce, LogEnd, VotersForRecovery()));
     }
 
     ImmutableSortedSet<NodeId> VotersForRecovery()

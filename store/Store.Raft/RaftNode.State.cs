@@ -15,4 +15,6 @@ public sealed partial class RaftNode
     public LogIndex CommitIndex => Commit;
 
     public LogIndex LastIndex => Log.LastIndex;
+
+    public LogEnd LogEnd => new(Log.LastTerm, Log.LastIndex);
 }

@@ -4,8 +4,9 @@ namespace Store.Raft;
 /// Tracks one round of requests from a recovering member and the latest response from each intact member.
 /// </summary>
 /// <param name="nonce">Distinguishes this round's responses from those sent to an earlier round or process.</param>
-/// <param name="fence">The term that the recipients enter before they respond, or zero in the first round.</param>
-sealed class RecoveryRound(ulong nonce, Term fence)
+/// <param name="term">The term that the recipients enter before they respond, or zero in the first round.</param>
+/// <param name="fence">The term of the last round, or zero in the first round, which determines it.</param>
+sealed class RecoveryRound(ulong nonce, Term term, Term fence)
 {
     readonly SortedDictionary<NodeId, Message.RecoveryReply> replies = [];
 
@@ -19,7 +20,7 @@ sealed class RecoveryRound(ulong nonce, Term fence)
     /// </summary>
     public IEnumerable<NodeId> ReportedVoters => replies.Values.SelectMany(reply => reply.Voters);
 
-    public Message.RecoveryRequest Request(NodeId from, NodeId to) => new(from, to, fence, nonce);
+    public Message.RecoveryRequest Request(NodeId from, NodeId to) => new(from, to, term, nonce);
 
     /// <summary>
     /// Records a response. Returns the last position of a responder's log that contains every committed entry, or

@@ -160,6 +160,44 @@ public sealed class RecoveryTests
         AssertRecovered(cluster, 3);
     }
 
+    /// <summary>
+    /// If a recovery skipped terms, three interrupted attempts would move only member 1 to term 6. Members 2 and 3
+    /// would then support its election in term 7, recover into earlier terms, and let member 4 win term 7 as well.
+    /// </summary>
+    [Fact]
+    public void A_forgotten_pre_vote_does_not_allow_two_leaders_in_a_term()
+    {
+        var cluster = new TestCluster(5);
+        void Among(params ulong[] ids) =>
+            Exchange(cluster, m => ids.Contains(m.From.Value) && ids.Contains(m.To.Value));
+
+        cluster.LoseLog(2);
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            if (attempt > 0)
+                cluster.Restart(cluster[2].Id);
+            Exchange(cluster, m =>
+                m.To.Value != 3 && m is not Message.RecoveryRequest { Term.Value: > 0, To.Value: > 1 }
+            );
+            cluster.InFlight.Clear();
+        }
+        cluster.LoseLog(2);
+        Among(2, 3, 4, 5);
+        cluster[1].Node.Campaign();
+        Among(1, 2);
+        cluster.LoseLog(2);
+        Among(2, 3, 4, 5);
+        Among(1, 3);
+        cluster.LoseLog(3);
+        Among(2, 3, 4, 5);
+        cluster[4].Node.Campaign();
+        Among(3, 4, 5);
+        Among(1, 2);
+
+        var leaders = cluster.Members.Values.Select(m => m.Node.Status).Where(s => s.Role == RaftRole.Leader);
+        Assert.Distinct(leaders.Select(s => s.Term));
+    }
+
     [Fact]
     public void A_log_loss_that_only_the_leader_can_detect_starts_a_recovery()
     {
