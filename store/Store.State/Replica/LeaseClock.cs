@@ -6,9 +6,9 @@ namespace Store.State;
 /// checkpoints.
 /// </summary>
 /// <example>
-/// With 100 ms ticks, a 60 s lease granted at tick 100 expires at tick 700. Renewing it at tick 650 moves the
-/// expiration to tick 1250. The old queue entry remains until tick 700, when it is found to be stale and is requeued
-/// for tick 1250.
+/// With 100 ms ticks, a 60 s lease granted at tick 100 expires at tick 701. Renewing it at tick 650 moves the
+/// expiration to tick 1251. The old queue entry remains until tick 701, when it is found to be stale and is requeued
+/// for tick 1251.
 /// </example>
 sealed class LeaseClock(int tickMilliseconds)
 {
@@ -41,7 +41,7 @@ sealed class LeaseClock(int tickMilliseconds)
     /// </param>
     public void Track(LeaseId id, long grantedSeconds, long remainingSeconds, long now, long extraTicks)
     {
-        var end = now + Ticks(remainingSeconds) + extraTicks;
+        var end = NextTick(now) + Ticks(remainingSeconds) + extraTicks;
         tracked[id] = new(
             end,
             grantedSeconds,
@@ -88,14 +88,14 @@ sealed class LeaseClock(int tickMilliseconds)
     public bool Renew(LeaseId id, long now)
     {
         var lease = tracked[id];
-        tracked[id] = lease with { ExpiresAt = now + Ticks(lease.GrantedSeconds), Checkpointed = false };
+        tracked[id] = lease with { ExpiresAt = NextTick(now) + Ticks(lease.GrantedSeconds), Checkpointed = false };
         if (!lease.CheckpointScheduled)
             ScheduleCheckpoint(id, lease.GrantedSeconds, now);
         return lease.Checkpointed;
     }
 
     public long RemainingSeconds(LeaseId id, long now) =>
-        Math.Max(0, tracked[id].ExpiresAt - now) * tickMilliseconds / 1000;
+        Math.Max(0, tracked[id].ExpiresAt - NextTick(now)) * tickMilliseconds / 1000;
 
     /// <summary>
     /// Returns the expired leases to revoke, earliest expiration first. If a lease has not been revoked after a few
@@ -154,6 +154,9 @@ sealed class LeaseClock(int tickMilliseconds)
         checkpoints.Enqueue(id, (now + Ticks(CheckpointSeconds), id.Value));
         tracked[id] = tracked[id] with { CheckpointScheduled = true };
     }
+
+    /// <summary>A TTL counts from the next tick, because a request can arrive at the end of the current one.</summary>
+    static long NextTick(long now) => now + 1;
 
     long Ticks(long seconds) => (seconds * 1000 + tickMilliseconds - 1) / tickMilliseconds;
 

@@ -78,7 +78,21 @@ public sealed class LeaseTests
         }
         Assert.Equal(1, clock.Count);
         Assert.InRange(clock.Queued, 1, Revoked / 2);
-        Assert.Equal(new LeaseId(1), Assert.Single(clock.TakeExpired(now: 600, maxCount: 10)));
+        Assert.Equal(new LeaseId(1), Assert.Single(clock.TakeExpired(now: 601, maxCount: 10)));
+    }
+
+    /// <summary>A request during tick 5 can arrive just before tick 6, so 2 s may not have passed at tick 25.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lease_lasts_its_whole_TTL_when_its_request_arrives_at_the_end_of_a_tick(bool isRenewal)
+    {
+        var clock = new LeaseClock(tickMilliseconds: 100);
+        clock.Track(new(1), grantedSeconds: 2, remainingSeconds: 2, now: isRenewal ? 0 : 5, extraTicks: 0);
+        if (isRenewal)
+            clock.Renew(new(1), now: 5);
+        Assert.Empty(clock.TakeExpired(now: 25, maxCount: 10));
+        Assert.Single(clock.TakeExpired(now: 26, maxCount: 10));
     }
 
     [Fact]
