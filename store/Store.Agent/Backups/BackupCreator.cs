@@ -58,6 +58,8 @@ public sealed class BackupCreator(
         var draft = CreateDraft(copy.Header) with { Sequence = sequence };
         if (newest is not null && ContinuesFrom(copy.Header, newest))
             draft = draft with { History = newest.History };
+        else // The times before a new history belong to the previous one.
+            draft = draft with { Points = [draft.Points[^1]] };
         onStarted(draft);
         return await StoreAsync(copy, draft, fullRateLimit, cancellationToken);
     }
@@ -150,17 +152,19 @@ public sealed class BackupCreator(
             KvHash = head.HasKvHash ? head.KvHash : null,
             Points =
             [
-                new(head.Revision, DateTimeOffset.FromUnixTimeMilliseconds(head.TimeMs))
-                {
-                    Epoch = head.ClockEpoch,
-                    OffsetMs = head.ClockOffsetMs,
-                },
+                .. head.EarlierPoints.Select(each =>
+                    PointOf(each.Revision, each.TimeMs, each.ClockEpoch, each.ClockOffsetMs)
+                ),
+                PointOf(head.Revision, head.TimeMs, head.ClockEpoch, head.ClockOffsetMs),
             ],
             PlainBytes = head.SizeBytes,
             Parts = [],
             Version = head.Version,
         };
     }
+
+    static RecoveryPoint PointOf(long revision, long timeMs, uint epoch, long offsetMs) =>
+        new(revision, DateTimeOffset.FromUnixTimeMilliseconds(timeMs)) { Epoch = epoch, OffsetMs = offsetMs };
 
     static async Task SaveAsync(
         SnapshotStream copy,

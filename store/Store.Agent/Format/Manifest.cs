@@ -124,8 +124,8 @@ public sealed record Manifest
     public uint? KvHash { get; init; }
 
     /// <summary>
-    /// The recovery points in revision order. The last point is the backup's own revision. Only merged backups have
-    /// more than one recovery point.
+    /// The recovery points in revision order. The last point is the backup's own revision. Only merged backups, and
+    /// backups that follow their predecessor by more than a few seconds, have more than one recovery point.
     /// </summary>
     public required ImmutableArray<RecoveryPoint> Points { get; init; }
 

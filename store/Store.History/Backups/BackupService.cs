@@ -36,6 +36,10 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             head.KvHash = await Task.Run(view.HashKv, call.Aborted);
         if (error == StoreError.None)
             head.AfterChecksum = view.RevisionChecksum(after);
+        // A full snapshot omits the compacted revisions.
+        var oldest = request.Full ? new Revision(Math.Max(after.Value, head.CompactRevision)) : after;
+        if (error == StoreError.None && after.Value > 0)
+            head.EarlierPoints.Add(EarlierPoints.Select(view.TimedRevisions(oldest), now).Select(PointOf));
         await call.Stream.WriteAsync(new CopyResponse { Header = head }, call.Aborted);
         await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
             flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(blob), call.Aborted))
@@ -99,6 +103,15 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         after > view.Revision ? StoreError.FutureRevision
         : after.Value > 0 && after.Value < view.HistoryFloors.Highest ? StoreError.Compacted
         : StoreError.None;
+
+    static CopyPoint PointOf(TimedRevision timestamp) =>
+        new()
+        {
+            Revision = timestamp.Revision.Value,
+            TimeMs = timestamp.TimeMs,
+            ClockEpoch = timestamp.Epoch,
+            ClockOffsetMs = timestamp.OffsetMs,
+        };
 
     CopyHeader CreateHeader(PinnedView pinned, BoltLayout layout, TimedRevision now)
     {

@@ -55,7 +55,7 @@ public sealed class PinnedView : IDisposable
     public RevisionTimeReader RevisionTimes => new((from, to) => snapshot.Scan(Table.Meta, from, to));
 
     /// <summary>Returns the timestamped revisions after the given revision, in ascending order.</summary>
-    internal IEnumerable<TimedRevision> TimedRevisions(Revision after) =>
+    public IEnumerable<TimedRevision> TimedRevisions(Revision after) =>
         snapshot
             .Scan(Table.Meta, MetaKeys.RevisionTime(after.Next), MetaKeys.EndOf(MetaKeys.RevisionTimes))
             .Select(row => TimedRevision.Decode(new((long)MetaKeys.ReadNumber(row.Key)), row.Value));
