@@ -86,7 +86,14 @@ public static class HistoryMethods
         ];
 
     public static RpcMethod[] Methods(MemberHealthHandler health) =>
-        [new Unary<HealthRequest>(health.HealthAsync, AnyUser, Unmetered | OnLearners, "history/health")];
+        [
+            new Unary<HealthRequest>(
+                health.HealthAsync,
+                AnyUser,
+                Unmetered | OnLearners | WithoutState,
+                "history/health"
+            ),
+        ];
 
     public static RpcMethod[] Methods(ActivityHandler activity) =>
         [

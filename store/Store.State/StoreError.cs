@@ -122,6 +122,9 @@ public enum StoreError
     /// </summary>
     MemberRebuilding,
 
+    /// <summary>This member has restarted, and its state may be older than one that it has served before.</summary>
+    MemberReplaying,
+
     /// <summary>The caller's tenant is fenced by a restore, import, deletion or move.</summary>
     TenantUnavailable,
     TenantLeaseLimit,

@@ -33,6 +33,7 @@ sealed class SimMember(World world, NodeId id)
     bool sendsKeepAlives;
     bool installing;
     LogIndex checkedApplied;
+    LogIndex servedIndex;
 
     public NodeId Id => id;
 
@@ -254,12 +255,23 @@ sealed class SimMember(World world, NodeId id)
         {
             Invariant.Require(iterations < 10_000, "a replica without input must stop producing effects");
             var effects = Replica.TakeEffects();
+            CheckServedIndex();
             ExecuteEffects(effects);
             if (IsUp)
                 CheckProgress();
             if (IsUp && effects.Published is not null && !installing && Replica.State.IsSlicing)
                 world.BetweenSlices(this);
         }
+    }
+
+    /// <summary>Checks that the state that this member may serve never goes back, even across restarts.</summary>
+    void CheckServedIndex()
+    {
+        if (Replica.IsReplaying || Replica.Condition == StateCondition.Rebuilding)
+            return;
+        if (Replica.State.Applied < servedIndex)
+            throw new SimulationFailureException($"{id} serves entry {Replica.State.Applied} after {servedIndex}");
+        servedIndex = Replica.State.Applied;
     }
 
     void ExecuteEffects(Effects effects)

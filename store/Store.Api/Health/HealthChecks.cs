@@ -202,6 +202,8 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
         try
         {
             var error = await node.ReadIndexAsync(cancellationToken).AsTask().WaitAsync(timeout, cancellationToken);
+            if (error == StoreError.None)
+                error = node.StateError;
             return error == StoreError.None ? SerializableProblem() : StatusMapping.ToStatus(error).Detail;
         }
         catch (TimeoutException)

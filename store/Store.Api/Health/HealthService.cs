@@ -43,7 +43,7 @@ public sealed class HealthService(INode node, IEnumerable<string> services, Time
     }
 
     ServingStatus CurrentStatus =>
-        node.Condition is State.StateCondition.Rebuilding or State.StateCondition.Halted
+        node.StateError != State.StoreError.None || node.Condition == State.StateCondition.Halted
             ? ServingStatus.NotServing
             : ServingStatus.Serving;
 }

@@ -20,7 +20,8 @@ public static class PrimaryEndpoint
             StoreError.ClusterFenced => "fenced",
             _ => "standby",
         };
-        var isServing = role == "primary" && node.ExpectsLeader && !node.IsLearner && !node.IsRebuilding;
+        var isServing =
+            role == "primary" && node.ExpectsLeader && !node.IsLearner && node.StateError == State.StoreError.None;
         await PlainResponse.WriteAsync(
             http,
             isServing ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,

@@ -31,6 +31,7 @@ public sealed class MaintenanceService(
     /// <summary>Returns the status of this member. The method works without a quorum and on learners.</summary>
     public ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
     {
+        var stateError = node.StateError;
         var (view, raft, bytes) = (node.View, node.Status, size());
         var response = new StatusResponse
         {
@@ -64,6 +65,8 @@ public sealed class MaintenanceService(
         }
         if (raft.RecoveryText is { } recovery)
             response.Errors.Add(recovery);
+        else if (stateError == StoreError.MemberReplaying)
+            response.Errors.Add(StatusMapping.ToStatus(stateError).Detail);
         if (response.IsMemoryFull)
             response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
         response.Alarms.AddRange(node.Alarms);

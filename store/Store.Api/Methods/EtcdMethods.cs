@@ -152,7 +152,7 @@ public static class EtcdMethods
             new Unary<MemberRemoveRequest>(cluster.RemoveAsync, RootOnly, Writes, "cluster/member/remove"),
             new Unary<MemberUpdateRequest>(cluster.UpdateAsync, RootOnly, Writes, "cluster/member/update"),
             new Unary<MemberPromoteRequest>(cluster.PromoteAsync, RootOnly, Writes, "cluster/member/promote"),
-            new Unary<MemberListRequest>(cluster.ListAsync, AnyUser, WhileRebuilding, "cluster/member/list"),
+            new Unary<MemberListRequest>(cluster.ListAsync, AnyUser, WithoutState, "cluster/member/list"),
         ];
 
     public static RpcMethod[] Methods(MaintenanceService member, SnapshotService snapshots) =>
@@ -165,7 +165,7 @@ public static class EtcdMethods
                 Writes | Timed,
                 "maintenance/alarm"
             ),
-            new Unary<StatusRequest>(member.StatusAsync, AnyUser, OnLearners | WhileRebuilding, "maintenance/status"),
+            new Unary<StatusRequest>(member.StatusAsync, AnyUser, OnLearners | WithoutState, "maintenance/status"),
             new Unary<DefragmentRequest>(member.DefragmentAsync, RootOnly, OnLearners, "maintenance/defragment"),
             new Unary<HashRequest>(member.HashAsync, RootOnly, None, "maintenance/hash"),
             new Unary<HashKVRequest>(member.HashKvAsync, RootOnly, None, "maintenance/hashkv"),
@@ -178,7 +178,7 @@ public static class EtcdMethods
             new Unary<MoveLeaderRequest>(
                 member.MoveLeaderAsync,
                 RootOnly,
-                WhileRebuilding,
+                WithoutState,
                 "maintenance/transfer-leadership"
             ),
             new Unary<DowngradeRequest>(member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
@@ -287,12 +287,12 @@ public static class EtcdMethods
         var (v1, v1Alpha) = (new ReflectionV1ServiceImpl(described), new ReflectionServiceImpl(described));
         return
         [
-            new Unary<HealthCheckRequest>(health.CheckAsync, Public, Standard | WhileRebuilding)
+            new Unary<HealthCheckRequest>(health.CheckAsync, Public, Standard | WithoutState)
             {
                 Flow = FlowClass.Exempt,
                 Audit = AuditPolicy.None,
             },
-            new ServerStream<HealthCheckRequest>(health.WatchAsync, Public, Standard | WhileRebuilding)
+            new ServerStream<HealthCheckRequest>(health.WatchAsync, Public, Standard | WithoutState)
             {
                 Audit = AuditPolicy.None,
             },

@@ -20,6 +20,9 @@ public interface INode
 
     StateCondition Condition { get; }
 
+    /// <inheritdoc cref="Replica.IsReplaying"/>
+    bool IsReplaying { get; }
+
     /// <summary>
     /// Whether a leader exists or is expected shortly. A leader is expected for up to one election timeout after an
     /// election to replace the previous leader starts. Requests that require a leader wait during such an election, so

@@ -20,6 +20,15 @@ public static class NodeStatusExtensions
         public bool IsRebuilding => node.Condition == StateCondition.Rebuilding;
 
         /// <summary>
+        /// The reason why the member's state must not be served, or None. Read it before <see cref="INode.View"/>.
+        /// </summary>
+        public StoreError StateError =>
+            node.IsRebuilding ? StoreError.MemberRebuilding
+            : !node.IsReplaying ? StoreError.None
+            : node.Condition == StateCondition.Halted ? node.CorruptReadError
+            : StoreError.MemberReplaying;
+
+        /// <summary>
         /// The active alarms. This member's own CORRUPT alarm is added locally, because a member that has stopped
         /// applying entries never applies the entry that raises the alarm.
         /// </summary>

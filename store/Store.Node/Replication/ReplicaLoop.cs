@@ -56,6 +56,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     ulong lastReadId;
     volatile StateView view;
     volatile RaftStatus status;
+    volatile bool isReplaying;
     NodeId knownLeader;
     LogIndex lastSkipped;
     bool restoring;
@@ -89,6 +90,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         raftLog = new(logger);
         view = replica.State.View;
         status = replica.Status;
+        isReplaying = replica.IsReplaying;
         lastRequestId = FirstRequestId(status.Id);
         leadership = new(status.Term, status.Leader);
         watchdog = new(options.HeartbeatInterval, cpu.Read);
@@ -110,6 +112,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     public bool IsStuck => Stalled >= options.RequestTimeout;
 
     public RaftStatus Status => status;
+
+    public bool IsReplaying => isReplaying;
 
     public event Action<StateView>? Published;
 
@@ -399,6 +403,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         CountLeases(effects.Leases);
         if (effects.Published is { } published)
             Publish(published);
+        isReplaying = replica.IsReplaying;
         // A client whose leadership transfer has completed must see the new leader.
         if (replica.Leader != status.Leader)
             PublishStatus();

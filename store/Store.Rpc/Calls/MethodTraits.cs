@@ -15,9 +15,9 @@ public enum MethodTraits
     OnLearners = 1 << 1,
 
     /// <summary>
-    /// The method can be called while the member is resyncing after data corruption. Such a method must not read keys.
+    /// The method can be called while the member is being rebuilt or replays its log. It must not read keys.
     /// </summary>
-    WhileRebuilding = 1 << 2,
+    WithoutState = 1 << 2,
 
     /// <summary>
     /// Authentication and authorization errors have the status code Unknown, as in etcd's lock service.

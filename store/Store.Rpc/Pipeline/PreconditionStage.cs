@@ -5,9 +5,9 @@ using Store.State;
 namespace Store.Rpc.Pipeline;
 
 /// <summary>
-/// Rejects malformed requests. Also rejects calls that this member cannot serve because it is a learner, is resyncing,
-/// or has no leader. Open streams are terminated when the server stops, the leader is lost, or data corruption is
-/// detected.
+/// Rejects malformed requests. Also rejects calls that this member cannot serve because it is a learner, is being
+/// rebuilt, replays its log, or has no leader. Open streams are terminated when the server stops, the leader is lost,
+/// or data corruption is detected.
 /// </summary>
 sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, CancellationToken stopping) : RpcStage
 {
@@ -18,7 +18,7 @@ sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, Cancell
         // Register the cancellation tokens before checking the member's state, so that a concurrent state change cannot
         // be missed.
         stream.EndWhen(StoreError.Stopped, stopping);
-        if (!call.Method.Has(MethodTraits.WhileRebuilding))
+        if (!call.Method.Has(MethodTraits.WithoutState))
             stream.EndWhen(StoreError.MemberRebuilding, node.StateInvalidated);
         var error = CheckMember(call);
         if (RequiresLeader(call))
@@ -35,8 +35,8 @@ sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, Cancell
 
     StoreError CheckMember(RpcCall call)
     {
-        if (node.IsRebuilding && !call.Method.Has(MethodTraits.WhileRebuilding))
-            return StoreError.MemberRebuilding;
+        if (node.StateError is not StoreError.None and var error && !call.Method.Has(MethodTraits.WithoutState))
+            return error;
         if (!ClientApiVersion.Admit(call.Http.Request.Headers, isStream: call.Stream is not null))
             return StoreError.InvalidClientApiVersion;
         if (node.IsLearner && !call.Method.IsServedByLearners(call.Request))

@@ -195,6 +195,14 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.MemberReplaying,
+            EtcdStatus(
+                StatusCode.Unavailable,
+                "this member has restarted and needs a quorum to replay its log; use another member, or start the"
+                    + " stopped members"
+            )
+        },
+        {
             StoreError.StateCorrupt,
             EtcdStatus(
                 StatusCode.DataLoss,

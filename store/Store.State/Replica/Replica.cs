@@ -31,6 +31,7 @@ public sealed partial class Replica
     readonly LogRetention retention;
     readonly LeaseClock leases;
     readonly ClockObserver clocks = new();
+    readonly ReplayBarrier replay = new();
     readonly NodeId self;
     StateMachine state;
 
@@ -83,6 +84,7 @@ public sealed partial class Replica
         reads = new((ulong)random.NextInt64() << 16, options.RequestTimeoutTicks, options.Ticks(500));
         retention = new(raft, options);
         leases = new(options.TickMilliseconds);
+        replay.Observe(raft);
         LeaveIfRemoved();
         UpdateIntegrityState();
         UpdateCorruptionState();
@@ -100,6 +102,9 @@ public sealed partial class Replica
     public NodeId Leader => leader;
 
     public bool IsLeader => role == RaftRole.Leader;
+
+    /// <summary>Whether the state may be older than one that was served before. It must not be served.</summary>
+    public bool IsReplaying => !replay.IsPassedBy(new(state.AppliedTerm, state.Applied));
 
     /// <summary>
     /// Whether a WAL write has been pending for longer than an election timeout. A member with a stalled disk does not
@@ -252,6 +257,7 @@ public sealed partial class Replica
 
     public Effects TakeEffects()
     {
+        replay.Observe(raft);
         ObserveLeadership();
         if (committed.Count > 0 && CanApply)
             ApplyCommitted();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime;
 using Microsoft.Extensions.Logging;
 using Store.Config;
@@ -241,19 +240,27 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         );
 
     /// <summary>
-    /// Waits until the cluster has a leader and has registered this member's name and URLs.
-    /// A restarted member that cannot reach a quorum starts to accept clients after a timeout. It can then serve
-    /// serializable reads, and health probes can report why it is unhealthy.
+    /// Waits until the cluster has registered this member's name and URLs, and the member has caught up.
+    /// A restarted member that cannot catch up accepts clients after a timeout, so that its status and health probes
+    /// report the reason. It serves keys only if it has replayed its log (see <see cref="INode.IsReplaying"/>).
     /// As in etcd, a member that has never joined the cluster keeps waiting, because it has no data to serve. This can
     /// happen if its peers reject its certificate, for example.
     /// </summary>
     async Task ReadyAsync(StoreNode node)
     {
-        var started = Stopwatch.GetTimestamp();
-        while (!node.Ended.IsCompleted && (!IsKnown() || (!node.Loop.HasLeader && IsWithinTimeout())))
+        var timeout = Task.Delay(options.ClusterReadyTimeout, stopping);
+        while (!node.Ended.IsCompleted && !(IsKnown() && (timeout.IsCompleted || await HasCaughtUpAsync())))
             await Task.Delay(ReadyPollInterval, stopping);
 
-        bool IsWithinTimeout() => Stopwatch.GetElapsedTime(started) < options.ClusterReadyTimeout;
+        // The read also covers the writes that the member has missed, and a disk that was reverted to an older copy.
+        // It fails at once on a member that is being rebuilt, which then reports that to its clients.
+        async Task<bool> HasCaughtUpAsync()
+        {
+            if (!node.Loop.HasLeader)
+                return false;
+            await Task.WhenAny(node.Loop.ReadIndexAsync(stopping).AsTask(), timeout);
+            return node.Loop.StateError != StoreError.MemberReplaying;
+        }
 
         // The bootstrap flags already list every member, so presence in the member list does not prove registration.
         // Client URLs appear only after the member itself has published them.

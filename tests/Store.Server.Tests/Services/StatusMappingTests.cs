@@ -26,6 +26,7 @@ public class StatusMappingTests
         StoreError.StateCorrupt,
         StoreError.ResponseCorrupt,
         StoreError.MemberRebuilding,
+        StoreError.MemberReplaying,
         StoreError.TenantUnavailable,
         StoreError.TenantLeaseLimit,
         StoreError.TenantWatchLimit,
