@@ -15,25 +15,8 @@ public sealed class ClockJumpTests
     [Fact]
     public async Task A_restore_to_a_point_in_time_is_correct_after_the_clock_jumps_a_year_ahead_and_back()
     {
-        var library = Directory
-            .GetDirectories("/usr/lib", "*-linux-gnu")
-            .Select(directory => Path.Combine(directory, "faketime/libfaketimeMT.so.1"))
-            .FirstOrDefault(File.Exists);
-        Assert.True(library is not null, "faketime was not found. `make test-prerequisites` installs it.");
-        var offset = Path.GetTempFileName();
-        void SetClock(string value)
-        {
-            File.WriteAllText(offset + ".new", value);
-            File.Move(offset + ".new", offset, overwrite: true);
-        }
-        SetClock("+0");
-        await using var store = await MemberProcess.StartSingleWithAsync([
-            ("LD_PRELOAD", library),
-            ("FAKETIME_TIMESTAMP_FILE", offset),
-            ("FAKETIME_CACHE_DURATION", "1"),
-            ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
-            ("FAKETIME_FORCE_MONOTONIC_FIX", "0"),
-        ]);
+        using var clock = new FakeWallClock();
+        await using var store = await MemberProcess.StartSingleWithAsync(clock.Variables);
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var (keys, history) = (new KV.KVClient(channel), new HistoryService.HistoryServiceClient(channel));
         async Task<long> NewestTimeAsync() =>
@@ -47,11 +30,11 @@ public sealed class ClockJumpTests
         }
 
         await PutAsync("first");
-        SetClock("+365d");
+        clock.SetOffset(TimeSpan.FromDays(365));
         await Task.Delay(TimeSpan.FromSeconds(2), Token);
         await PutAsync("stale");
         Assert.True(await NewestTimeAsync() > DateTimeOffset.UtcNow.AddDays(300).ToUnixTimeMilliseconds());
-        SetClock("+0");
+        clock.SetOffset(TimeSpan.Zero);
         await Task.Delay(TimeSpan.FromSeconds(2), Token);
         await PutAsync("wanted");
         var recoveryTime = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
@@ -68,6 +51,5 @@ public sealed class ClockJumpTests
         while (await restore.ResponseStream.MoveNext(Token)) { }
         var restored = await keys.RangeAsync(new() { Key = Text("key") }, cancellationToken: Token);
         Assert.Equal("wanted", Assert.Single(restored.Kvs).Value.ToStringUtf8());
-        File.Delete(offset);
     }
 }

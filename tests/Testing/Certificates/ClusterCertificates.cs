@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
@@ -14,8 +15,12 @@ public sealed class ClusterCertificates : IDisposable
     readonly TrustDomain clients;
     readonly TrustDomain peers;
 
-    public ClusterCertificates() =>
-        (clients, peers) = (new(files, "clients", "server", "client"), new(files, "peers", "peer"));
+    /// <param name="hosts">The addresses of the members. The default is the loopback interface.</param>
+    public ClusterCertificates(params string[] hosts)
+    {
+        clients = new TrustDomain(files, hosts, "clients", "server", "client");
+        peers = new TrustDomain(files, hosts, "peers", "peer");
+    }
 
     /// <summary>The number of CA rotations so far. It is part of each CA's name.</summary>
     public int Generation => clients.Generation;
@@ -72,6 +77,9 @@ public sealed class ClusterCertificates : IDisposable
     /// </summary>
     public SslClientAuthenticationOptions ForClients() => clients.Options("client");
 
+    /// <summary>Returns TLS options that present the latest certificate from <see cref="IssueClient"/>.</summary>
+    public SslClientAuthenticationOptions ForUser(string name) => clients.Options(name);
+
     /// <summary>
     /// Returns TLS options for peer ports. Each handshake uses the current certificate and trust bundle.
     /// </summary>
@@ -88,14 +96,15 @@ public sealed class ClusterCertificates : IDisposable
     sealed class TrustDomain : IDisposable
     {
         readonly CertificateDirectory files;
+        readonly string[] hosts;
         readonly string name;
         readonly string[] leaves;
         readonly List<TestCA> trustedCAs = [];
         volatile Trust current;
 
-        public TrustDomain(CertificateDirectory files, string name, params string[] leaves)
+        public TrustDomain(CertificateDirectory files, string[] hosts, string name, params string[] leaves)
         {
-            (this.files, this.name, this.leaves) = (files, name, leaves);
+            (this.files, this.hosts, this.name, this.leaves) = (files, hosts, name, leaves);
             current = new([], new(StringComparer.Ordinal));
             AddNewCAs();
             Reissue();
@@ -113,21 +122,12 @@ public sealed class ClusterCertificates : IDisposable
 
         public void Reissue()
         {
-            var signed = leaves.ToDictionary(
-                leaf => leaf,
-                leaf => trustedCAs[^1].Sign($"{leaf} {Generation}"),
-                StringComparer.Ordinal
-            );
-            foreach (var (leaf, certificate) in signed)
-                files.Write(leaf, certificate);
-            current = current with { Leaves = signed };
+            foreach (var leaf in leaves)
+                Issue(leaf, $"{leaf} {Generation}");
         }
 
-        public void Issue(string leaf)
-        {
-            using var certificate = trustedCAs[^1].Sign(leaf);
-            files.Write(leaf, certificate);
-        }
+        public void Issue(string leaf, string? commonName = null) =>
+            files.Write(leaf, current.Leaves[leaf] = trustedCAs[^1].Sign(commonName ?? leaf, hosts: hosts));
 
         public void RemoveOldCAs() => SetTrusted(trustedCAs.TakeLast(1));
 
@@ -151,7 +151,7 @@ public sealed class ClusterCertificates : IDisposable
         public void Dispose() => trustedCAs.ForEach(ca => ca.Dispose());
     }
 
-    sealed record Trust(X509Certificate2Collection CAs, Dictionary<string, X509Certificate2> Leaves)
+    sealed record Trust(X509Certificate2Collection CAs, ConcurrentDictionary<string, X509Certificate2> Leaves)
     {
         public bool IsTrusted(X509Certificate2 certificate)
         {

@@ -29,7 +29,7 @@ public sealed partial class ModelStore
         foreach (var operation in operations)
         {
             if (operation.RequestDeleteRange is { } delete)
-                left = left.RemoveRange(left.Keys.Where(key => InRange(key, delete.Key, delete.RangeEnd)));
+                left = left.RemoveRange(Select(left, delete.Key, delete.RangeEnd).Select(kv => kv.Key.ToStringUtf8()));
             if (operation.RequestPut is not { } put)
                 continue;
             // etcd checks these in the opposite order outside a transaction.

@@ -63,6 +63,16 @@ public sealed partial class ModelStore
         return fork;
     }
 
+    /// <summary>Discards the changes of keys after the revision, and continues from it.</summary>
+    public void RollBack(long revision)
+    {
+        Revision = revision;
+        while (events is [.., var last] && last.Revision > revision)
+            events.RemoveAt(events.Count - 1);
+        while (states[^1].Revision > revision)
+            states.RemoveAt(states.Count - 1);
+    }
+
     public ModelResult Put(PutRequest put) =>
         LacksLease(put) ? Failed(StoreError.LeaseNotFound)
         : LacksKey(put, Live) ? Failed(StoreError.KeyNotFound)
@@ -131,8 +141,12 @@ public sealed partial class ModelStore
             Live.Remove(key)
         );
 
-    static List<KeyValue> Select(ImmutableSortedDictionary<string, KeyValue> state, ByteString key, ByteString end) =>
-        [.. state.Where(row => InRange(row.Key, key, end)).Select(row => row.Value)];
+    static List<KeyValue> Select(ImmutableSortedDictionary<string, KeyValue> state, ByteString key, ByteString end)
+    {
+        var first = key.ToStringUtf8();
+        var rows = state.SkipWhile(row => string.CompareOrdinal(row.Key, first) < 0);
+        return [.. rows.TakeWhile(row => InRange(row.Key, key, end)).Select(row => row.Value)];
+    }
 
     bool LacksLease(PutRequest put) => put.Lease != 0 && !Leases.ContainsKey(put.Lease);
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -86,9 +85,7 @@ public sealed class UserClient : IDisposable
         lock (certificates.Files)
             if (!File.Exists(keyFile))
                 certificates.IssueClient(user);
-        var certificate = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
-        var handler = new SocketsHttpHandler { SslOptions = certificates.ForClients() };
-        handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
+        var handler = new SocketsHttpHandler { SslOptions = certificates.ForUser(user) };
         var options = new GrpcChannelOptions
         {
             MaxReceiveMessageSize = null,

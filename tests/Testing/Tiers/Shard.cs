@@ -13,6 +13,8 @@ public enum Shard
     OperatorWalks,
     OperatorApi,
     Compatibility,
+    Chaos,
+    ChaosDefects,
     Faults,
     Integrity,
     Hostile,

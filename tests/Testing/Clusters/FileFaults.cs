@@ -1,7 +1,7 @@
-namespace EndToEnd.Tests;
+namespace Testing;
 
 /// <summary>Corrupts files in place, even while a member has them open.</summary>
-static class FileFaults
+public static class FileFaults
 {
     public static void Flip(string path, long offset, int bit = 0)
     {

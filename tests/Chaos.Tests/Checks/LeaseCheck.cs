@@ -1,0 +1,47 @@
+using Grpc.Core;
+
+namespace Chaos.Tests;
+
+/// <summary>
+/// Checks that a lease that is not revoked lasts for its whole TTL, counted from when the client sent its last
+/// successful grant or renewal. A lock holder relies on exactly this, so there is no tolerance.
+/// </summary>
+static class LeaseCheck
+{
+    public static IEnumerable<Violation> Check(History history, IReadOnlyList<Replay> replays, Sightings sightings)
+    {
+        var deletions = replays
+            .SelectMany(replay => replay.LeaseEnds)
+            .ToLookup(end => end.Key, end => sightings.FirstSeen(end.Value));
+        return from lease in history.Calls.GroupBy(LeaseOf)
+            let promise = lease.Where(call => TtlOf(call) > 0).MaxBy(call => call.Start)
+            where promise is not null
+            from ended in deletions[lease.Key].Concat(lease.Where(ReportsEnd).Select(call => call.End))
+            let remaining = promise.Start + TimeSpan.FromSeconds(TtlOf(promise)) - ended
+            where remaining > TimeSpan.Zero && !lease.Any(call => MayRevoke(call) && call.Start < ended)
+            select new Violation(
+                Guarantee.Leases,
+                ended,
+                $"Lease {lease.Key} ended at least {remaining.TotalMilliseconds:F0} ms early.",
+                [.. lease.TakeLast(6)]
+            );
+    }
+
+    static long LeaseOf(Call call) =>
+        call.Request switch
+        {
+            LeaseGrantRequest grant => grant.ID,
+            LeaseKeepAliveRequest renewal => renewal.ID,
+            LeaseRevokeRequest revoke => revoke.ID,
+            PutRequest put => put.Lease,
+            _ => 0,
+        };
+
+    static long TtlOf(Call call) =>
+        (call.Response as LeaseGrantResponse)?.TTL ?? (call.Response as LeaseKeepAliveResponse)?.TTL ?? 0;
+
+    static bool ReportsEnd(Call call) =>
+        call.Response is LeaseKeepAliveResponse { TTL: <= 0 } || call.Status.StatusCode == StatusCode.NotFound;
+
+    static bool MayRevoke(Call call) => call is { Request: LeaseRevokeRequest, Outcome: not Outcome.Rejected };
+}

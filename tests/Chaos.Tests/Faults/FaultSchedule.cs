@@ -1,0 +1,56 @@
+namespace Chaos.Tests;
+
+/// <summary>
+/// Injects faults in rounds. A round overlaps a host fault, a network fault and routine operations, and the next round
+/// does not wait for the cluster to recover. Every fault of a kind occurs once before any occurs again.
+/// </summary>
+sealed class FaultSchedule(ChaosCluster cluster, Load load, Random random)
+{
+    readonly Dictionary<FaultKind, Queue<Fault>> remaining = [];
+
+    public async Task RunAsync()
+    {
+        var history = cluster.History;
+        var end = history.Now + cluster.Options.Duration;
+        while (history.Now < end && history.Failures.IsEmpty)
+        {
+            await Task.WhenAll(
+                InjectAsync(Draw(FaultKind.Host, 1), random.Fork()),
+                InjectAsync(Draw(FaultKind.Network, random.Next(2)), random.Fork()),
+                InjectAsync(Draw(FaultKind.Operation, 2), random.Fork())
+            );
+            await random.DelayAsync(0, 3);
+        }
+    }
+
+    List<Fault> Draw(FaultKind kind, int count)
+    {
+        List<Fault> drawn = [];
+        for (var i = 0; i < count; i++)
+        {
+            if (remaining.GetValueOrDefault(kind) is not { Count: > 0 })
+                remaining[kind] = new(random.Shuffled(cluster.Options.Faults.Where(fault => Applies(fault, kind))));
+            if (remaining[kind].TryDequeue(out var fault))
+                drawn.Add(fault);
+        }
+        return drawn;
+    }
+
+    bool Applies(Fault fault, FaultKind kind) =>
+        fault.Kind == kind && fault.AppliesTo?.Invoke(cluster.Options) != false;
+
+    async Task InjectAsync(List<Fault> faults, Random choices)
+    {
+        foreach (var fault in faults)
+        {
+            await choices.DelayAsync(0, 1);
+            var injection = new Injection(fault.Name, cluster, load, choices.Fork());
+            var start = cluster.History.Now;
+            injection.Note("begins");
+            await fault.RunAsync(injection);
+            injection.Note("ends");
+            if (fault.CompactsTenants)
+                cluster.History.EarlyCompactions.Enqueue((start, cluster.History.Now));
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Store.Protocol;
+
+namespace Chaos.Tests;
+
+/// <summary>A network namespace with a disk, on which one member and its backup agent run.</summary>
+sealed class Host : IAsyncDisposable
+{
+    readonly ChaosCluster cluster;
+    int generation;
+
+    public Host(ChaosCluster cluster, int index)
+    {
+        this.cluster = cluster;
+        Index = index;
+        DirectoryPath = Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, Name)).FullName;
+        Disk = new Disk(DirectoryPath);
+        Member = new Service(Name, MemberProgram, cluster.History, cluster.Options.Output) { MayExit = MayExit };
+        Agent = new Service($"{Name}-agent", AgentProgram, cluster.History, cluster.Options.Output);
+        Clock = index == 0 && cluster.Options.HasFaultyClock ? new FakeWallClock() : null;
+    }
+
+    public int Index { get; }
+    public string Name => $"m{Index}";
+    public string DirectoryPath { get; }
+    public string DataDirectory => Path.Combine(Disk.MountPoint, "data");
+    public string ClientUrl => $"https://{cluster.Network.AddressOf(Index)}:2379";
+    public string PeerUrl => $"https://{cluster.Network.AddressOf(Index)}:2380";
+    public Disk Disk { get; }
+    public Service Member { get; }
+    public Service Agent { get; }
+    public FakeWallClock? Clock { get; }
+
+    /// <summary>The name in the history. It changes when the member can no longer know what it has served.</summary>
+    public string Incarnation => generation == 0 ? Name : $"{Name}.{generation}";
+
+    /// <summary>The exit codes with which the member may react to the injected faults.</summary>
+    public ImmutableList<ExitCode> ExpectedExits { get; set; } = [];
+
+    public void BeginIncarnation() => generation++;
+
+    public override string ToString() => Name;
+
+    public async ValueTask DisposeAsync()
+    {
+        Agent.Dispose();
+        Member.Dispose();
+        Clock?.Dispose();
+        await Disk.DisposeAsync();
+    }
+
+    /// <summary>etcd has no distinct exit codes.</summary>
+    bool MayExit(int code) => cluster.Options.IsStore ? ExpectedExits.Contains((ExitCode)code) : !ExpectedExits.IsEmpty;
+
+    ProcessStartInfo MemberProgram()
+    {
+        // Short logs and intervals make snapshots, scrubs and progress notifications frequent.
+        string[] tuning = cluster.Options.IsStore
+            ? ["--snapshot-catchup-entries=100", "--scrub-interval=5s", "--watch-progress-notify-interval=500ms"]
+            : ["--snapshot-count=1000", "--experimental-watch-progress-notify-interval=500ms"];
+        var program = Program([
+            $"--name={Name}",
+            $"--data-dir={DataDirectory}",
+            $"--listen-client-urls={ClientUrl}",
+            $"--advertise-client-urls={ClientUrl}",
+            $"--listen-peer-urls={PeerUrl}",
+            $"--initial-advertise-peer-urls={PeerUrl}",
+            $"--initial-cluster={string.Join(',', cluster.Hosts.Select(host => $"{host.Name}={host.PeerUrl}"))}",
+            $"--initial-cluster-state={(generation == 0 ? "new" : "existing")}",
+            .. cluster.Certificates.MemberFlags,
+            .. tuning,
+        ]);
+        foreach (var (name, value) in Clock?.Variables ?? [])
+            program.Environment[name] = value;
+        return program;
+    }
+
+    ProcessStartInfo AgentProgram() =>
+        Program([
+            "agent",
+            $"--endpoint={ClientUrl}",
+            $"--location={cluster.BackupLocation}",
+            $"--scratch-dir={Path.Combine(DirectoryPath, "scratch")}",
+            $"--cacert={cluster.Certificates.ClientFiles.CA}",
+            $"--cert={cluster.Certificates.Files[$"{Users.Agent}.crt"]}",
+            $"--key={cluster.Certificates.Files[$"{Users.Agent}.key"]}",
+            "--full-interval=1m",
+        ]);
+
+    ProcessStartInfo Program(string[] arguments) =>
+        new("nsenter", [cluster.Network.EnterOption(Index), cluster.Options.Program, .. arguments])
+        {
+            Environment = { ["NO_PROXY"] = "*", ["STORE_STACK_TRACE"] = "1" },
+        };
+}
