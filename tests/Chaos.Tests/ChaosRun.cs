@@ -9,7 +9,7 @@ static class ChaosRun
         Directory.CreateDirectory(options.Output);
         var history = new History();
         await RecordAsync(options, history);
-        var report = new Report(options, history, Verdict.Of(history));
+        var report = new Report(options, history, Verdict.Of(history, options.Product));
         if (report.Verdict.Violations is [])
             Directory.Delete(options.Output, recursive: true);
         else

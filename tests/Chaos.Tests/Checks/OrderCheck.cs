@@ -16,9 +16,15 @@ static class OrderCheck
             call
         );
 
-    public static IEnumerable<Violation> CheckMembers(History history) =>
+    /// <summary>
+    /// etcd notifies watchers just before it makes a write readable (watchableStoreTxnWrite.End), so its events do not
+    /// count as revisions that the member has shown.
+    /// </summary>
+    public static IEnumerable<Violation> CheckMembers(History history, Product product) =>
         from member in history.CallsAndWatchResponses.GroupBy(call => call.Member)
-        let sightings = new Sightings(member)
+        let sightings = new Sightings(
+            member.Where(call => product == Product.Store || call.Response is not WatchResponse { Events.Count: > 0 })
+        )
         from call in member
         // A member that cannot serve still reports its status, together with the reason.
         where

@@ -6,7 +6,7 @@ namespace Chaos.Tests;
 /// <param name="Compared">How many of them were compared with the model. The others are outside all journals.</param>
 sealed record Verdict(IReadOnlyList<Violation> Violations, int Responses, int Compared, int Restores)
 {
-    public static Verdict Of(History history)
+    public static Verdict Of(History history, Product product = Product.Store)
     {
         var sightings = new Sightings(history.CallsAndWatchResponses);
         var replays = history.Journals.Select(journal => new Replay(journal, history, sightings)).ToList();
@@ -17,7 +17,7 @@ sealed record Verdict(IReadOnlyList<Violation> Violations, int Responses, int Co
             .. history.Failures,
             .. replays.Select(replay => replay.Violation),
             .. OrderCheck.CheckRealTime(history, sightings),
-            .. OrderCheck.CheckMembers(history),
+            .. OrderCheck.CheckMembers(history, product),
             .. OrderCheck.CheckUniqueRevisions(history),
             .. LeaseCheck.Check(history, replays, sightings),
             .. history.Watches.Select(new WatchCheck(replays, compactions).Check),
