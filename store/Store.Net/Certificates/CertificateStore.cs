@@ -16,6 +16,10 @@ namespace Store.Net.Certificates;
 /// </remarks>
 public sealed class CertificateStore
 {
+    const int StartupRereads = 10;
+
+    static readonly TimeSpan RereadDelay = TimeSpan.FromMilliseconds(100);
+
     readonly ILogger logger;
     readonly TimeProvider time;
     readonly Lock gate = new();
@@ -39,10 +43,11 @@ public sealed class CertificateStore
     public DateTimeOffset Expiry => new(Current.Server.TargetCertificate.NotAfter);
 
     /// <summary>Loads the files that <paramref name="options"/> specifies.</summary>
-    /// <exception cref="ConfigurationException">A file is missing, unreadable or invalid.</exception>
-    public static CertificateStore Open(TlsOptions options, TimeProvider time, ILogger logger)
+    /// <param name="pause">Replaces the delay before invalid files are read again.</param>
+    /// <exception cref="ConfigurationException">A file stays missing, unreadable or invalid for a second.</exception>
+    public static CertificateStore Open(TlsOptions options, TimeProvider time, ILogger logger, Action? pause = null)
     {
-        var certificates = new CertificateStore(options, TlsFiles.Read(options), time, logger);
+        var certificates = Load(options, time, logger, pause ?? (() => Thread.Sleep(RereadDelay)));
         // An expired certificate is logged instead of rejected, so that the member can still restart. A renewed
         // certificate is picked up without another restart.
         if (certificates.GetValidityError(certificates.material) is { } expiry)
@@ -73,6 +78,25 @@ public sealed class CertificateStore
                 }
 
                 return material;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Waits for a rotation that is in progress. Several files can be neither replaced nor read atomically, and a
+    /// starting member has no earlier set to fall back on.
+    /// </summary>
+    static CertificateStore Load(TlsOptions options, TimeProvider time, ILogger logger, Action pause)
+    {
+        for (var rereads = 0; ; rereads++)
+        {
+            try
+            {
+                return new CertificateStore(options, TlsFiles.Read(options), time, logger);
+            }
+            catch (ConfigurationException) when (rereads < StartupRereads)
+            {
+                pause();
             }
         }
     }
