@@ -30,7 +30,7 @@ static class DiskFaults
         }
         await fault.HoldAsync();
         foreach (var host in hosts)
-            host.Disk.Free();
+            await host.Disk.FreeAsync();
         await fault.Cluster.WaitUntilHealthyAsync(hosts);
         foreach (var host in hosts)
             host.ExpectedExits = host.ExpectedExits.Remove(ExitCode.DiskFull);

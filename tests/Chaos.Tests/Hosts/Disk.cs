@@ -62,7 +62,8 @@ sealed partial class Disk(string directory) : IAsyncDisposable
     /// <summary>Allocates all free space. The command fails when the disk is full, and keeps what it has.</summary>
     public Task FillAsync() => Script.RunAsync($"! fallocate -l 1T '{Filler}'; test -s '{Filler}'");
 
-    public void Free() => File.Delete(Filler);
+    /// <summary>Frees the space durably, because a later power loss would otherwise fill the disk again.</summary>
+    public Task FreeAsync() => Script.RunAsync($"rm '{Filler}'; sync '{MountPoint}'");
 
     public async ValueTask DisposeAsync() => await UnmountAsync();
 
