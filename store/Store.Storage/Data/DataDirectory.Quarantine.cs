@@ -95,7 +95,7 @@ public sealed partial class DataDirectory
             Disk.SyncDirectory(WalDirectory);
         }
         var hardState = new HardState(start.Term, NodeId.None, start.Index, Recovering: true);
-        WriteAheadLog.Create(WalDirectory, options with { Identity = LogIdentity }, start, hardState);
+        WriteAheadLog.Create(WalDirectory, ForThisDirectory(options, Identity!.Value), start, hardState);
     }
 
     public void DeleteQuarantine()

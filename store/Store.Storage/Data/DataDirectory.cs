@@ -235,6 +235,13 @@ public sealed partial class DataDirectory : IDisposable
             reserve.EnsureFreeSpace(DiskReserve.StartupBytes);
     }
 
+    WalOptions ForThisDirectory(WalOptions options, DataOwner owner) =>
+        options with
+        {
+            Identity = new(owner.ClusterId, owner.Member.Value),
+            Reserve = Reserves[^1],
+        };
+
     void Inspect()
     {
         var mode = File.GetUnixFileMode(Path);
@@ -263,14 +270,7 @@ public sealed partial class DataDirectory : IDisposable
     )
     {
         RequireSameOwner(identity);
-        var (log, content) = WriteAheadLog.Open(
-            WalDirectory,
-            walOptions with
-            {
-                Identity = new(identity.ClusterId, identity.Member.Value),
-                Reserve = Reserves[^1],
-            }
-        );
+        var (log, content) = WriteAheadLog.Open(WalDirectory, ForThisDirectory(walOptions, identity));
         try
         {
             if (

@@ -100,6 +100,36 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.Equal(new LogIndex(acknowledged + 1), Read(Wal, Options).Entries[^1].Index);
     }
 
+    [Fact]
+    public void A_corrupt_WAL_is_replaced_on_a_full_disk()
+    {
+        Prerequisite.RequireRoot("Mounting a file system");
+        Assert.True(Run("mount", "-t", "tmpfs", "-o", "size=256m", "none", disk));
+        var owner = new DataOwner(0xc1, new(0xa1));
+        var options = new WalOptions { SegmentBytes = DiskLayout.ForPath(disk).SegmentBytes };
+        var path = Path.Combine(disk, "data");
+        using (var created = DataDirectory.Open(path))
+        {
+            ReadHardState(created);
+            created.Initialize(owner);
+            created.Reserves[0].Refill(isBusy: () => false);
+        }
+        Assert.False(Run("dd", "if=/dev/zero", $"of={disk}/filler", "bs=1M"));
+
+        using var restarted = DataDirectory.Open(path);
+        restarted.QuarantineLog(_ => throw new UnreachableException("the state is empty"), options);
+
+        Assert.True(ReadHardState(restarted).Recovering);
+
+        HardState ReadHardState(DataDirectory data)
+        {
+            var storage = data.OpenStorage(owner, options, new());
+            using (storage.Log)
+            using (storage.Engine)
+                return storage.Content.HardState;
+        }
+    }
+
     /// <summary>
     /// A partially written segment can occupy up to 64 MiB, and the engine needs that disk space to restart.
     /// </summary>
