@@ -91,7 +91,8 @@ sealed class Connection(
                     await stream.RequestStream.WriteAsync(new() { ProgressRequest = new() }, end.Token);
             }
         }
-        catch (Exception e) when (e is RpcException or OperationCanceledException or IOException)
+        catch (Exception e)
+            when (e is RpcException or OperationCanceledException or IOException or HttpRequestException)
         {
             // A watch can end at any time, and its client then resumes it.
         }
