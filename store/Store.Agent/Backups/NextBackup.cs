@@ -97,6 +97,15 @@ public abstract record NextBackup
     public static Manifest? NewestFull(IEnumerable<Manifest> backups) =>
         backups.Where(backup => backup.IsFull).MaxBy(backup => (backup.Sequence, backup.Time, backup.Id));
 
+    /// <summary>Returns the <see cref="Manifest.Sequence"/> of a full backup that starts now.</summary>
+    public static long NextSequence(IEnumerable<Manifest> backups) =>
+        backups
+            .GroupBy(backup => backup.History)
+            .Where(history => history.Any(backup => backup.IsFull))
+            .SelectMany(history => history.Select(backup => backup.Sequence))
+            .DefaultIfEmpty()
+            .Max() + 1;
+
     /// <summary>
     /// Returns whether a full backup is recent enough to postpone the next full backup. A backup with a future
     /// timestamp is not considered recent. If the member's clock differs from the agent's clock, the time in the backup

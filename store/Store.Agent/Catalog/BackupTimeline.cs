@@ -8,6 +8,9 @@ readonly record struct BackupPoint(Manifest Backup, RecoveryPoint Point)
 {
     public long TimeMs => Point.Time.ToUnixTimeMilliseconds();
 
+    /// <summary>The time without the measured clock jumps.</summary>
+    public long SteadyMs => TimeMs - Point.OffsetMs;
+
     public bool IsLast => Point == Backup.Points[^1];
 }
 
@@ -33,17 +36,44 @@ static class BackupTimeline
     public static List<BackupPoint> Points(
         IEnumerable<Manifest> backups,
         Func<Manifest, IEnumerable<RecoveryPoint>>? pointsOf = null
-    ) =>
-        [
-            .. Histories(backups)
-                .SelectMany(history =>
-                    history
-                        .SelectMany(backup =>
-                            (pointsOf?.Invoke(backup) ?? backup.Points).Select(point => new BackupPoint(backup, point))
-                        )
-                        .OrderBy(each => (each.Point.Revision, each.TimeMs - each.Point.OffsetMs, each.Backup.Id))
-                ),
-        ];
+    )
+    {
+        List<List<BackupPoint>> sections = [];
+        foreach (var history in Histories(backups))
+        {
+            var points = InRevisionOrder(
+                history.SelectMany(backup =>
+                    (pointsOf?.Invoke(backup) ?? backup.Points).Select(point => new BackupPoint(backup, point))
+                )
+            );
+            if (sections is [.., var previous] && Interleave(previous, points) is { } both)
+                sections[^1] = both;
+            else
+                sections.Add(points);
+        }
+        return [.. sections.SelectMany(section => section)];
+    }
+
+    /// <summary>
+    /// Combines two histories that record the same writes, or returns <c>null</c> if one follows the other. Agents are
+    /// ranked without a lock, so two of them can each start a history. Placing the abandoned history after the
+    /// continued one would look like a clock that was set back.
+    /// </summary>
+    static List<BackupPoint>? Interleave(List<BackupPoint> first, List<BackupPoint> second)
+    {
+        if (first.Max(each => each.Backup.Sequence) < second.Min(each => each.Backup.Sequence))
+            return null;
+        // A cluster that was split also writes concurrent histories, but their revisions do not have matching times.
+        var both = InRevisionOrder([.. first, .. second]);
+        return BackwardMs(both) < BackwardMs([.. first, .. second]) ? both : null;
+    }
+
+    static List<BackupPoint> InRevisionOrder(IEnumerable<BackupPoint> points) =>
+        [.. points.OrderBy(each => (each.Point.Revision, each.SteadyMs, each.Backup.Id))];
+
+    /// <summary>Returns the sum of all steps back in time.</summary>
+    static double BackwardMs(List<BackupPoint> points) =>
+        points.Zip(points.Skip(1), (point, next) => Math.Max(0, (double)point.SteadyMs - next.SteadyMs)).Sum();
 
     /// <summary>Builds a timeline in which the position of each point is its index plus one.</summary>
     public static Timeline Build(IReadOnlyList<BackupPoint> points, DateTimeOffset now)

@@ -88,8 +88,8 @@ public sealed record Manifest
 
     /// <summary>
     /// A counter that orders full backups, and therefore histories, without relying on a clock. A full backup gets the
-    /// highest value at the backup location when the backup starts, plus one. An incremental backup inherits the value
-    /// of its predecessor.
+    /// highest value of the restorable histories when the backup starts, plus one, so concurrent full backups have the
+    /// same value. An incremental backup inherits the value of its predecessor.
     /// </summary>
     public long Sequence { get; init; }
 

@@ -50,7 +50,7 @@ sealed class BackupLoop(
     volatile Manifest? fullInProgress;
     TimeSpan nextFull;
     int fullFailures;
-    long lastSequence;
+    long nextSequence;
 
     /// <summary>
     /// The earliest time for the next incremental backup. The schedule compares timestamps from the member's clock with
@@ -130,7 +130,7 @@ sealed class BackupLoop(
         state.Observe(member, content, now);
         var next = Decide(content, member, now);
         var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
-        lastSequence = content.Backups.Max(backup => (long?)backup.Sequence) ?? 0;
+        nextSequence = NextBackup.NextSequence(content.Backups);
         due =
             next is NextBackup.Nothing ? null
             : due is { } since && since.Newest == newest?.Id ? since
@@ -261,7 +261,7 @@ sealed class BackupLoop(
         var started = Uptime;
         var full = await services.Creator.CreateFullAsync(
             newest,
-            lastSequence + 1,
+            nextSequence,
             draft => fullInProgress = draft,
             stopping
         );
