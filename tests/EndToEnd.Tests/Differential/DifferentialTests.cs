@@ -58,6 +58,15 @@ public sealed class DifferentialTests(ITestOutputHelper output)
             ).IsNondeterministic
         );
 
+    [Theory]
+    [InlineData("08E50310E4FD03")]
+    [InlineData("08E50310E4FD0318FFFB03")]
+    public void A_lease_in_a_snapshot_is_compared_by_its_ID_and_TTL(string lease) =>
+        Assert.Equal(
+            "08E50310E4FD03",
+            Convert.ToHexString(SnapshotContent.WithoutCheckpoint(Convert.FromHexString(lease)).Span)
+        );
+
     [Fact]
     [Soak(Shard.Compatibility)]
     public async Task A_tampered_response_is_detected_and_the_sequence_shrinks_to_a_few_steps()

@@ -95,10 +95,29 @@ static class SnapshotContent
 
     static string FormatValue(string bucket, ReadOnlyMemory<byte> value)
     {
+        if (bucket == "lease")
+            value = WithoutCheckpoint(value);
         if (bucket != "authUsers")
             return Convert.ToHexString(SHA256.HashData(value.Span)[..12]) + $" {value.Length} bytes";
         var user = User.Parser.ParseFrom(value.Span);
         user.Password = ByteString.Empty;
         return Normalizer.Text(user);
+    }
+
+    /// <summary>
+    /// Removes the remaining TTL, which follows the ID and the TTL. Unlike etcd, the store records it for a lease that
+    /// is five minutes old (see store/docs/compatibility.md), so it depends on how long the run takes.
+    /// </summary>
+    internal static ReadOnlyMemory<byte> WithoutCheckpoint(ReadOnlyMemory<byte> lease)
+    {
+        const int remainingTtlField = 3;
+        using var fields = new CodedInputStream(lease.ToArray());
+        var end = 0;
+        while (!fields.IsAtEnd && WireFormat.GetTagFieldNumber(fields.ReadTag()) != remainingTtlField)
+        {
+            fields.SkipLastField();
+            end = (int)fields.Position;
+        }
+        return lease[..end];
     }
 }
