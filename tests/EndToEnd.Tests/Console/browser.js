@@ -89,11 +89,28 @@ function actionsOf(page) {
   };
 }
 
+/**
+ * Chromium aborts its requests with ERR_NETWORK_CHANGED when an address of the host changes, and other tests create
+ * networks at any time. The main process, which watches the addresses, therefore gets an empty network namespace. Only
+ * the utility processes, which send the requests, use the host's.
+ */
+function launch() {
+  const args = ['--no-sandbox', `--utility-cmd-prefix=nsenter --net=/proc/${process.pid}/ns/net`];
+  return puppeteer.launch({
+    executablePath: '/usr/bin/unshare',
+    args: ['--net', process.env.CHROMIUM ?? '/usr/bin/chromium', ...puppeteer.defaultArgs({ args })],
+    ignoreDefaultArgs: true,
+    pipe: true,
+    timeout: 180000,
+  });
+}
+
 async function run(story) {
-  const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium';
-  const browser = await puppeteer.launch({ timeout: 180000, executablePath, args: ['--no-sandbox'] });
+  const browser = await launch();
   const [page] = await browser.pages();
   const errors = [];
+  const failedRequests = [];
+  page.on('requestfailed', request => failedRequests.push(`${request.url()}: ${request.failure().errorText}`));
   page.on('pageerror', error => errors.push(String(error)));
   page.on('console', message => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
   page.on('dialog', dialog => dialog.accept());
@@ -103,7 +120,7 @@ async function run(story) {
     await story(actionsOf(page));
     assert.deepEqual(errors, []);
   } catch (error) {
-    console.error(error, errors, await page.evaluate(() => document.body.innerText));
+    console.error(error, errors, failedRequests, await page.evaluate(() => document.body.innerText));
     await page.screenshot({ path: path.join(screenshots, 'failed.png') });
     process.exitCode = 1;
   } finally {
