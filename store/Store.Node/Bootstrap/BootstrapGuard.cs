@@ -101,7 +101,8 @@ sealed class BootstrapGuard(
     {
         if (
             network.UrlOf(peer, attempt) is not { } url
-            || await ClusterJoin.TryFetchMembersAsync(network.Tls, url, stopping) is not { } response
+            || await PeerMemberList.FetchAsync(network.Tls, url, linearizable: false, stopping)
+                is not { List: { } response }
             || response.ClusterId != network.ClusterId
         )
             return false;

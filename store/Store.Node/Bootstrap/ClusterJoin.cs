@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
-using Store.Net;
 using Store.Net.Dialing;
 using Store.Node.Configuration;
 using Store.Node.Peers;
@@ -16,7 +13,6 @@ namespace Store.Node.Bootstrap;
 /// </summary>
 static class ClusterJoin
 {
-    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(60);
 
@@ -48,12 +44,12 @@ static class ClusterJoin
         using var timeout = new CancellationTokenSource(BootstrapTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         var responses = await Task.WhenAll(
-            OtherPeerUrls(options).Select(url => TryFetchMembersAsync(tls, url, linked.Token))
+            OtherPeerUrls(options).Select(url => PeerMemberList.FetchAsync(tls, url, linearizable: false, linked.Token))
         );
         cancellationToken.ThrowIfCancellationRequested();
         foreach (var response in responses)
         {
-            if (response is { } running && running.ClusterId == first.ClusterId)
+            if (response.List is { } running && running.ClusterId == first.ClusterId)
                 RequireNew(options, running.Members.FirstOrDefault(member => member.Id == first.Self));
         }
         return first;
@@ -88,9 +84,9 @@ static class ClusterJoin
         ];
 
     /// <summary>
-    /// Queries the members in --initial-cluster until one responds, and finds this member in the returned member list.
+    /// Queries the members in --initial-cluster until their member list shows whether this member may join.
     /// </summary>
-    /// <exception cref="BootException">No member responded, or this member is not in the list.</exception>
+    /// <exception cref="BootException">The responses were inconclusive, or this member is not a new one.</exception>
     public static async Task<(ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members)> FetchMembersAsync(
         NodeOptions options,
         HttpDialer tls,
@@ -114,26 +110,17 @@ static class ClusterJoin
                 "and list the other members in --initial-cluster"
             );
         var started = time.GetTimestamp();
-        string failure;
+        string? failure;
         do
         {
-            failure = "";
-            foreach (var url in others)
-            {
-                try
-                {
-                    return FindSelf(await FetchMembersAsync(tls, url, cancellationToken), options);
-                }
-                catch (Exception e) when (IsRequestFailure(e) && !cancellationToken.IsCancellationRequested)
-                {
-                    failure = $"{url}: {e.Message}";
-                }
-            }
+            (var list, failure) = await FetchNewestAsync(tls, others, cancellationToken);
+            if (list is not null && FindSelf(list, options) is { } self)
+                return (list.ClusterId, self.Id, list.Members);
             await Task.Delay(PollInterval, time, cancellationToken);
         } while (time.GetElapsedTime(started) < PollTimeout);
         throw new BootException(
-            $"cannot fetch cluster info from peer urls {string.Join(',', others)}: {failure}; check that the other"
-                + $" members are running, or use --initial-cluster-state=new"
+            $"cannot fetch cluster info from peer urls {string.Join(',', others)}:"
+                + $" {failure ?? "the cluster has no quorum"}; check that the other members are running"
         );
     }
 
@@ -153,10 +140,12 @@ static class ClusterJoin
         do
         {
             await foreach (
-                var request in Task.WhenEach(urls.Select(url => TryFetchMembersAsync(tls, url, cancellationToken)))
+                var request in Task.WhenEach(
+                    urls.Select(url => PeerMemberList.FetchAsync(tls, url, linearizable: false, cancellationToken))
+                )
             )
             {
-                if (await request is { Members.Count: > 0 } running && running.ClusterId == clusterId)
+                if ((await request).List is { Members.Count: > 0 } running && running.ClusterId == clusterId)
                     return running.Members;
             }
             await Task.Delay(PollInterval, time, cancellationToken);
@@ -164,56 +153,41 @@ static class ClusterJoin
         return null;
     }
 
-    static bool IsRequestFailure(Exception exception) =>
-        exception is HttpRequestException or JsonException or FormatException or OperationCanceledException;
+    /// <summary>Returns the first current list, or else the newest list, or else the reason for having none.</summary>
+    static async Task<(PeerMemberList? List, string? Failure)> FetchNewestAsync(
+        HttpDialer tls,
+        List<string> urls,
+        CancellationToken cancellationToken
+    )
+    {
+        var requests = urls.ConvertAll(url =>
+            PeerMemberList.FetchAsync(tls, url, linearizable: true, cancellationToken)
+        );
+        await foreach (var request in Task.WhenEach(requests))
+        {
+            if (await request is { List.IsCurrent: true } response)
+                return response;
+        }
+        cancellationToken.ThrowIfCancellationRequested();
+        return (await Task.WhenAll(requests)).MaxBy(response => response.List?.Applied.Value);
+    }
 
     /// <summary>
-    /// Fetches the cluster ID and member list from a peer. Returns <c>null</c> if there is no valid response.
+    /// Returns this member's entry, or <c>null</c> if the list is inconclusive. A list that no quorum has confirmed can
+    /// lack this member or show a removed one with the same URLs, so it is never a reason to reject the member. It is
+    /// accepted only for a new voter, because the cluster may have no quorum until that voter has joined.
     /// </summary>
-    public static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)?> TryFetchMembersAsync(
-        HttpDialer tls,
-        string url,
-        CancellationToken cancellationToken
-    )
-    {
-        try
-        {
-            return await FetchMembersAsync(tls, url, cancellationToken);
-        }
-        catch (Exception e) when (IsRequestFailure(e))
-        {
-            return null;
-        }
-    }
-
-    static async Task<(ulong ClusterId, IReadOnlyList<ClusterMember> Members)> FetchMembersAsync(
-        HttpDialer tls,
-        string url,
-        CancellationToken cancellationToken
-    )
-    {
-        var peer = new Uri(url);
-        using var http = new HttpClient(tls.CreateHandler(peer)) { Timeout = RequestTimeout };
-        using var response = await http.GetAsync(new Uri(UnixSockets.HttpUrlOf(peer), "/members"), cancellationToken);
-        response.EnsureSuccessStatusCode();
-        if (!response.Headers.TryGetValues(PeerHeaders.Cluster, out var ids))
-            throw new FormatException("the response contains no cluster ID");
-        var clusterId = ulong.Parse(ids.First(), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-        return (clusterId, MemberListJson.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken)));
-    }
-
-    static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) FindSelf(
-        (ulong ClusterId, IReadOnlyList<ClusterMember> Members) cluster,
-        NodeOptions options
-    )
+    static ClusterMember? FindSelf(PeerMemberList list, NodeOptions options)
     {
         var own = options.InitialAdvertisePeerUrls;
-        var self = cluster.Members.FirstOrDefault(member => PeerUrls.AreSame(own, member.PeerUrls))
+        var self = list.Members.FirstOrDefault(member => PeerUrls.AreSame(own, member.PeerUrls));
+        if (!list.IsCurrent)
+            return self is { IsLearner: false, ClientUrls.Length: 0 } ? self : null;
+        RequireNew(options, self);
+        return self
             ?? throw new BootException(
-                $"no member of cluster {cluster.ClusterId:x} has the peer URLs {string.Join(',', own)}; first add the"
+                $"no member of cluster {list.ClusterId:x} has the peer URLs {string.Join(',', own)}; first add the"
                     + $" member (etcdctl member add) with the URLs in --initial-advertise-peer-urls"
             );
-        RequireNew(options, self);
-        return (cluster.ClusterId, self.Id, cluster.Members);
     }
 }

@@ -143,6 +143,17 @@ static class PeerPort
             );
     }
 
+    static async Task ServeMembersAsync(HttpContext http, StoreNode node)
+    {
+        var body = await PeerMemberList.PrepareResponseAsync(
+            http,
+            node.Identity.ClusterId,
+            node.Loop,
+            TimeProvider.System
+        );
+        await PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
+    }
+
     static Task HandleRequestAsync(HttpContext http, StoreNode node)
     {
         Task TextAsync(string text, int status = StatusCodes.Status200OK) =>
@@ -153,10 +164,8 @@ static class PeerPort
         {
             case PeerHandshake.Path:
                 return node.ServePeerAsync(http);
-            case "/members":
-                http.Response.Headers[PeerHeaders.Cluster] = PeerHeaders.Hex(node.Identity.ClusterId);
-                var body = MemberListJson.Format(loop.View.Cluster);
-                return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
+            case PeerMemberList.Path:
+                return ServeMembersAsync(http, node);
             case "/version":
                 return VersionEndpoint.ServeAsync(http, loop);
             // etcd members probe each other at this endpoint, and some tools also use it.

@@ -32,6 +32,8 @@ sealed class NodeCluster : IAsyncDisposable
 
     IntegrityOptions Integrity { get; init; } = new();
 
+    bool StrictReconfigCheck { get; init; }
+
     public StoreNode this[int i] => nodes[i] ?? throw new InvalidOperationException($"member {i} is not running");
 
     public IEnumerable<StoreNode> Running => nodes.OfType<StoreNode>();
@@ -44,12 +46,14 @@ sealed class NodeCluster : IAsyncDisposable
         int spare = 0,
         TlsOptions? tls = null,
         ILogger? logger = null,
-        IntegrityOptions? integrity = null
+        IntegrityOptions? integrity = null,
+        bool strictReconfigCheck = true
     )
     {
         var cluster = new NodeCluster(members + spare, tls, logger ?? NullLogger.Instance)
         {
             Integrity = integrity ?? new(),
+            StrictReconfigCheck = strictReconfigCheck,
         };
         for (var i = 0; i < members; i++)
             await cluster.StartAsync(i, cluster.Options(i, Enumerable.Range(0, members)));
@@ -71,6 +75,7 @@ sealed class NodeCluster : IAsyncDisposable
             ElectionTimeoutMs = 400,
             SnapshotCatchUpEntries = 50,
             Integrity = Integrity,
+            StrictReconfigCheck = StrictReconfigCheck,
         };
 
     public string Url(int i) => $"{(tls is null ? "http" : "https")}://127.0.0.1:{ports[i]}";
