@@ -63,10 +63,14 @@ sealed class ChaosCluster : IAsyncDisposable
         return new(url, member, user, Certificates.ForUser(user), history ?? History);
     }
 
+    /// <summary>When the last replacement of the certificate files began.</summary>
+    public TimeSpan? ReissuedAt { get; private set; }
+
     public void ReissueCertificates()
     {
         lock (certifiedUsers)
         {
+            ReissuedAt = History.Now;
             Certificates.Reissue();
             foreach (var user in certifiedUsers)
                 Certificates.IssueClient(user);

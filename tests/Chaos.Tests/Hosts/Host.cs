@@ -50,8 +50,14 @@ sealed class Host : IAsyncDisposable
         await Disk.DisposeAsync();
     }
 
-    /// <summary>etcd has no distinct exit codes.</summary>
-    bool MayExit(int code) => cluster.Options.IsStore ? ExpectedExits.Contains((ExitCode)code) : !ExpectedExits.IsEmpty;
+    /// <summary>
+    /// etcd has no distinct exit codes. It also exits if it starts to serve between the replacement of its certificate
+    /// and that of its key (serveCtx.registerGateway).
+    /// </summary>
+    bool MayExit(int code) =>
+        cluster.Options.IsStore
+            ? ExpectedExits.Contains((ExitCode)code)
+            : !ExpectedExits.IsEmpty || cluster.History.Now - cluster.ReissuedAt < TimeSpan.FromSeconds(5);
 
     ProcessStartInfo MemberProgram()
     {
