@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Store.Protocol.History;
 
 namespace Chaos.Tests;
@@ -111,13 +112,25 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
             return;
         }
         member.Start();
-        var revision = (await ReadAsync(member, Users.Root, revision: 0)).Header.Revision;
+        var revision = await InitialRevisionAsync(member);
         if (revision < oldest || revision > newest)
             Fail($"The restore with {target} selected revision {revision} instead of {oldest} to {newest}: {result}");
         foreach (var journal in History.Journals.Where(each => each.First < revision && revision <= each.Last))
             History.Restored.Enqueue(
                 new(journal.Keyspace, revision, (await ReadAsync(member, journal.Keyspace, revision)).Kvs)
             );
+    }
+
+    /// <summary>
+    /// Returns the revision that a member has started from. Its first response can already have a later one, because
+    /// the restored leases expire.
+    /// </summary>
+    static async Task<long> InitialRevisionAsync(MemberProcess member)
+    {
+        const string field = "current-rev";
+        await member.WaitForLogAsync(field);
+        var line = member.Log().Split('\n').First(line => line.Contains(field, StringComparison.Ordinal));
+        return (long)JsonNode.Parse(line)![field]!;
     }
 
     async Task<RangeResponse> ReadAsync(MemberProcess member, string user, long revision)
