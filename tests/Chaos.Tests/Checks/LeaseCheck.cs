@@ -1,10 +1,12 @@
 using Grpc.Core;
+using Store.Protocol.Tenants;
 
 namespace Chaos.Tests;
 
 /// <summary>
 /// Checks that a lease that is not revoked lasts for its whole TTL, counted from when the client sent its last
-/// successful grant or renewal. A lock holder relies on exactly this, so there is no tolerance.
+/// successful grant or renewal. A lock holder relies on exactly this, so there is no tolerance. Deleting a tenant
+/// revokes its leases, which its clients can see through a member that has not applied the deletion yet.
 /// </summary>
 static class LeaseCheck
 {
@@ -13,12 +15,16 @@ static class LeaseCheck
         var deletions = replays
             .SelectMany(replay => replay.LeaseEnds)
             .ToLookup(end => end.Key, end => sightings.FirstSeen(end.Value));
+        var tenantDeletions = history
+            .Calls.Where(call => call.Request is TenantDeleteRequest)
+            .ToLookup(call => ((TenantDeleteRequest)call.Request).Name);
         return from lease in history.Calls.GroupBy(LeaseOf)
             let promise = lease.Where(call => TtlOf(call) > 0).MaxBy(call => call.Start)
             where promise is not null
             from ended in deletions[lease.Key].Concat(lease.Where(ReportsEnd).Select(call => call.End))
             let remaining = promise.Start + TimeSpan.FromSeconds(TtlOf(promise)) - ended
-            where remaining > TimeSpan.Zero && !lease.Any(call => MayRevoke(call) && call.Start < ended)
+            where remaining > TimeSpan.Zero
+            where !lease.Concat(tenantDeletions[promise.Keyspace]).Any(call => MayRevoke(call) && call.Start < ended)
             select new Violation(
                 Guarantee.Leases,
                 ended,
@@ -43,5 +49,6 @@ static class LeaseCheck
     static bool ReportsEnd(Call call) =>
         call.Response is LeaseKeepAliveResponse { TTL: <= 0 } || call.Status.StatusCode == StatusCode.NotFound;
 
-    static bool MayRevoke(Call call) => call is { Request: LeaseRevokeRequest, Outcome: not Outcome.Rejected };
+    static bool MayRevoke(Call call) =>
+        call is { Request: LeaseRevokeRequest or TenantDeleteRequest, Outcome: not Outcome.Rejected };
 }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Mvccpb;
+using Store.Protocol.Tenants;
 using Store.Protocol.V3lockpb;
 using Testing.Model;
 using Xunit;
@@ -86,6 +87,18 @@ public sealed class VerdictTests
         Serve(Client.NewPut(Keys.Leased["1"], lease: 1));
         server.Revoke(1);
         Serve(Read);
+        AssertViolates(expected);
+    }
+
+    [Theory]
+    [InlineData(Users.App, "")]
+    [InlineData("neighbor", "Leases")]
+    public void Deleting_a_tenant_ends_only_its_own_leases(string tenant, string expected)
+    {
+        var grant = new LeaseGrantRequest { ID = 1, TTL = 60 };
+        Record(grant, server.Grant(grant).Response);
+        Record(new TenantDeleteRequest { Name = tenant }, new TenantResponse { Header = Header });
+        Record(new LeaseKeepAliveRequest { ID = 1 }, new LeaseKeepAliveResponse { Header = Header });
         AssertViolates(expected);
     }
 
