@@ -110,8 +110,14 @@ sealed class LostRowScan
         var end = new RowId(new(stateMetadata.Revision + 1), 0);
         CheckForGap(previous, end, hasTotals ? space.SupersededBytes - superseded : long.MaxValue);
         var liveBytes = keys.Values.Sum(key => (long)key.Cost);
-        if (gaps.Count == 0 && hasTotals && liveBytes != space.PutBytes - space.SupersededBytes)
+        var hasWrongTotal = gaps.Count == 0 && hasTotals && liveBytes != space.PutBytes - space.SupersededBytes;
+        // The storage engine discards deleted rows in any order. If a compaction continued after the checkpoint, an old
+        // row of a key can therefore remain although the row that superseded it is gone without a trace.
+        if (hasWrongTotal || (reached < SparseUpTo && Checkpoint.HasLaterDeletions(SparseUpTo)))
+        {
+            gaps.Clear();
             gaps.Add(new(Revision.Initial.Value, stateMetadata.Revision, previous, long.MaxValue));
+        }
         return keys;
     }
 

@@ -64,6 +64,13 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, 
             .Select(row => (Id: Row.ReadKey(row.Key), Row: row.Value))
             .TakeWhile(row => row.Id.Main.Value <= Metadata.Revision);
 
+    /// <summary>Returns whether a row up to a revision was deleted after the checkpoint.</summary>
+    public bool HasLaterDeletions(long upTo) =>
+        Tables
+            .Scan(Table.Revisions)
+            .TakeWhile(record => Row.ReadKey(record.Key).Main.Value <= upTo)
+            .Any(record => record.Value is null && !MayContain(record.Sequence));
+
     public List<UnreadableRange> Unreadable(Table table) =>
         [
             .. Tables.Unreadable.Where(range =>

@@ -15,7 +15,18 @@ public sealed class SalvageTests : IDisposable
     string Source => directory["source"];
 
     public static TheoryData<int> Cases =>
-        [.. Seeds.For(fixedCount: 5, newCount: 5, soakCount: 300, 147883409, 147883428, 147883464, 147883515)];
+        [
+            .. Seeds.For(
+                fixedCount: 5,
+                newCount: 5,
+                soakCount: 300,
+                147883409,
+                147883428,
+                147883464,
+                147883515,
+                648323150
+            ),
+        ];
 
     [Theory]
     [MemberData(nameof(Cases))]
