@@ -14,28 +14,23 @@ sealed class PauseDetector(TimeProvider time, TimeSpan interval)
     /// </summary>
     static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// The time for which a long pause is remembered before a shorter pause can replace it. On a busy machine, short
-    /// pauses often follow a long pause, and pending requests were delayed by all of them.
-    /// </summary>
-    static readonly TimeSpan PauseRetention = TimeSpan.FromSeconds(5);
+    const int MaxPauses = 16;
 
     readonly Lock gate = new();
+
+    /// <summary>The pauses that were longer than all later ones, oldest first.</summary>
+    readonly List<TimeInterval> pauses = [];
     long lastCheck = time.GetTimestamp();
-    TimeInterval last = TimeInterval.None;
 
     /// <summary>
-    /// The most recent pause. If a longer pause occurred within <see cref="PauseRetention"/> before it, the longer
-    /// pause is returned instead. Reading the property checks for a pause immediately instead of waiting for the next
-    /// periodic check.
+    /// Returns the longest pause that ended after a timestamp, or <see cref="TimeInterval.None"/>. The call checks for
+    /// a pause immediately instead of waiting for the next periodic check.
     /// </summary>
-    public TimeInterval Last
+    public TimeInterval LongestSince(long timestamp)
     {
-        get
-        {
-            Check();
-            return last;
-        }
+        Check();
+        lock (gate)
+            return pauses.Find(pause => pause.End > timestamp) ?? TimeInterval.None;
     }
 
     public void Check()
@@ -45,10 +40,16 @@ sealed class PauseDetector(TimeProvider time, TimeSpan interval)
             var now = time.GetTimestamp();
             var late = time.GetElapsedTime(lastCheck, now) - interval;
             lastCheck = now;
-            var started = now - (long)(late.TotalSeconds * time.TimestampFrequency);
-            var isShorter = now - started < last.End - last.Start;
-            if (late >= MinPause && !(isShorter && time.GetElapsedTime(last.End, now) < PauseRetention))
-                last = new(started, now);
+            if (late >= MinPause)
+                Add(new(now - (long)(late.TotalSeconds * time.TimestampFrequency), now));
         }
+    }
+
+    void Add(TimeInterval pause)
+    {
+        pauses.RemoveAll(earlier => earlier.End - earlier.Start <= pause.End - pause.Start);
+        if (pauses.Count == MaxPauses)
+            pauses.RemoveAt(0);
+        pauses.Add(pause);
     }
 }

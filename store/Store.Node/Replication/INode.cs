@@ -56,8 +56,8 @@ public interface INode
 
     LogTimings Timings { get; }
 
-    /// <summary>The most recent interval in which this process received no CPU time.</summary>
-    TimeInterval LastPause { get; }
+    /// <summary>Returns the longest interval after a timestamp in which this process received no CPU time.</summary>
+    TimeInterval LongestPauseSince(long timestamp);
 
     event Action<StateView>? Published;
 

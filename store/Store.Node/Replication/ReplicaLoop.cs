@@ -105,7 +105,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     public LogTimings Timings { get; }
 
-    public TimeInterval LastPause => pauses.Last;
+    public TimeInterval LongestPauseSince(long timestamp) => pauses.LongestSince(timestamp);
 
     public TimeSpan Stalled => watchdog.Stalled;
 

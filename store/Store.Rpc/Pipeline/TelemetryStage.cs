@@ -42,7 +42,7 @@ sealed class TelemetryStage(INode node, RunningRequests running, TenantActivity 
         trace?.Leaderless = node.Timings.Leaderless;
         if (trace is not null && duration > slowLog.Threshold && call.Method.Flow == FlowClass.Limited)
         {
-            trace.Pause = node.LastPause;
+            trace.Pause = node.LongestPauseSince(call.StartedAt);
             slowLog.Report(trace, duration, code, call.Tenant?.Name);
         }
         call.Span.End(code, trace);

@@ -69,7 +69,7 @@ public sealed class RunningRequest(RunningRequests.Group? group, int slot) : IPr
     public TimeInterval Leaderless { get; set; } = TimeInterval.None;
 
     /// <summary>
-    /// The most recent interval during which the process was paused. It is set when a slow request completes.
+    /// The longest pause of the process during the request. It is set when a slow request completes.
     /// </summary>
     public TimeInterval Pause { get; set; } = TimeInterval.None;
 

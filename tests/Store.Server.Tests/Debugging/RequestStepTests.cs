@@ -126,14 +126,17 @@ public sealed class RequestStepTests
         var detector = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
         time.Advance(TimeSpan.FromMilliseconds(100));
         detector.Check();
-        Assert.Equal(TimeInterval.None, detector.Last);
+        Assert.Equal(TimeInterval.None, detector.LongestSince(0));
         // Simulate the state after SIGCONT, when the clock has advanced but the next check has not run yet.
         time.Advance(TimeSpan.FromMilliseconds(1_400));
-        var gap = detector.Last;
+        var gap = detector.LongestSince(0);
         Assert.Equal(TimeSpan.FromMilliseconds(1_300), time.GetElapsedTime(gap.Start, gap.End));
         // A short pause that immediately follows a long pause must not replace the long pause in the report.
         time.Advance(TimeSpan.FromMilliseconds(300));
-        Assert.Equal(gap, detector.Last);
+        Assert.Equal(gap, detector.LongestSince(0));
+        // The long pause must not hide the short one from a request that started between them.
+        var later = detector.LongestSince(gap.End);
+        Assert.Equal(TimeSpan.FromMilliseconds(200), time.GetElapsedTime(later.Start, later.End));
     }
 
     [Fact]
