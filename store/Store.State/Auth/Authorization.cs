@@ -32,6 +32,9 @@ public static class Authorization
     {
         if (!auth.Enabled || required.Kind == AccessKind.Open)
             return StoreError.None;
+        // etcd lets every caller look up its own name. That of an anonymous caller is empty, and never exists.
+        if (caller.IsAnonymous && required is { Kind: AccessKind.ReadUser, Name: "" })
+            return StoreError.UserNotFound;
         if (caller.IsAnonymous || caller.Revision == 0)
             return StoreError.UserEmpty;
         var tenant = auth.TenantOf(caller.User);

@@ -8,6 +8,19 @@ namespace Store.State.Tests;
 /// <summary>Tests the permission checks that the state machine performs when it applies commands.</summary>
 public class AuthorizationTests
 {
+    [Theory]
+    [InlineData("", StoreError.UserNotFound)]
+    [InlineData("unknown", StoreError.UserEmpty)]
+    public void An_anonymous_lookup_of_a_user_fails_as_in_etcd(string name, StoreError expected)
+    {
+        var auth = AuthView.Initial with { Enabled = true };
+
+        Assert.Equal(
+            expected,
+            Authorization.Check(auth, Credentials.Anonymous, RequiredAccess.ReadUser(name), _ => null)
+        );
+    }
+
     [Fact]
     public void Anonymous_requests_are_allowed_while_authentication_is_disabled() =>
         Assert.Equal(StoreError.None, new Machine().Put("a").Error);
