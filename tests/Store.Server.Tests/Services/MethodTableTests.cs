@@ -74,6 +74,9 @@ public sealed class MethodTableTests : IDisposable
         foreach (var row in Rows)
         {
             var request = Sample(row.Descriptor.InputType);
+            // As in etcd, the empty name is rejected with another error. An existing user is what must stay hidden.
+            if (request is Protocol.Etcdserverpb.AuthUserGetRequest lookup)
+                lookup.Name = "root";
             Check(row, row.Path, await CallAsync(store.Channel, row, request, Token));
             foreach (var route in row.Routes)
                 Check(row, route, await PostAsync(httpUrl ?? store.Process.ClientUrl, route, request, Token));
