@@ -2,13 +2,11 @@ using Operator.Core.Auth;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Lifecycle;
-using Operator.Core.Membership;
 using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Monitoring;
 using Operator.Core.Network;
 using Operator.Core.Replication;
-using Operator.Core.Restore;
 using Operator.Core.Rollout;
 using Operator.Core.Storage;
 using Operator.Core.Tenants;
@@ -21,13 +19,12 @@ namespace Operator.Core;
 public static class Planner
 {
     /// <summary>
-    /// All features, in the order in which they contribute conditions and pod settings. This order does not apply to
-    /// their rules, which run in priority order.
+    /// The features that contribute validation, pod settings or status, in the order in which they do so. Their rules
+    /// are in <see cref="RuleList"/>.
     /// </summary>
     public static readonly IReadOnlyList<Feature> Features =
     [
         new LifecycleFeature(),
-        new MembershipFeature(),
         new RolloutFeature(),
         new StorageFeature(),
         new NetworkFeature(),
@@ -37,7 +34,6 @@ public static class Planner
         new BackupFeature(),
         new MonitoringFeature(),
         new BootstrapFeature(),
-        new RestoreFeature(),
         new MigrationFeature(),
         new ReplicationFeature(),
     ];

@@ -172,6 +172,7 @@ sealed class World
         {
             Cluster = cluster,
             Features = Planner.Features,
+            Rules = RuleList.All,
             ObservedAt = Now,
             DefaultImage = image,
             Services =

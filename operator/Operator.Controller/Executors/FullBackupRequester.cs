@@ -39,6 +39,7 @@ sealed class FullBackupRequester(
             {
                 Cluster = cluster,
                 Features = Planner.Features,
+                Rules = RuleList.All,
                 ObservedAt = time.GetUtcNow().UtcDateTime,
                 DefaultImage = "",
                 Pods = pods,

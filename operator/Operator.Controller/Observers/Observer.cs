@@ -58,6 +58,7 @@ sealed class Observer(
             {
                 Cluster = cluster,
                 Features = Planner.Features,
+                Rules = RuleList.All,
                 ObservedAt = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds()),
                 DefaultImage = defaultImage,
                 StatefulSets = caches.StatefulSets.OwnedBy(key),

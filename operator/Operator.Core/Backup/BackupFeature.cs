@@ -6,9 +6,6 @@ namespace Operator.Core.Backup;
 /// <summary>Runs a backup agent next to each member, and reports what is recoverable.</summary>
 sealed class BackupFeature : Feature
 {
-    public override IEnumerable<Rule> Rules { get; } =
-    [new("Secrets", Stage.Prerequisites + 30, ReferencedSecrets.Check)];
-
     public override void ConfigureTemplate(PodBuilder pod) => AgentContainer.AddTo(pod);
 
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(

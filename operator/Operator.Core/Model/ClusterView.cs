@@ -27,7 +27,7 @@ public sealed record ClusterView
         where T : class => this with { Observations = Observations.SetItem(typeof(T), observation) };
 
     /// <summary>The rules of all features, in the order in which they run.</summary>
-    public IEnumerable<Rule> Rules => Features.SelectMany(feature => feature.Rules).OrderBy(rule => rule.Priority);
+    public required IReadOnlyList<Rule> Rules { get; init; }
 
     /// <summary>
     /// The validation error of the submitted spec, or <c>null</c> if there is no error. When it is set,

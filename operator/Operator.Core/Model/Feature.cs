@@ -5,16 +5,14 @@ using Operator.Api;
 namespace Operator.Core.Model;
 
 /// <summary>
-/// Defines everything that one feature contributes to a StoreCluster. All overrides are optional and must be pure
-/// functions.
+/// Defines what one feature contributes to a StoreCluster, apart from its rules. All overrides are optional and must be
+/// pure functions.
 /// </summary>
 /// <remarks>
 /// A feature that needs additional state declares an observation type. See <see cref="ClusterView.Observed{T}"/>.
 /// </remarks>
 public abstract class Feature
 {
-    public virtual IEnumerable<Rule> Rules => [];
-
     /// <summary>Runs the checks that CEL cannot express. Each result is an error message or <c>null</c>.</summary>
     public virtual IEnumerable<string?> Validate(StoreCluster cluster) => [];
 

@@ -6,9 +6,6 @@ namespace Operator.Core.Monitoring;
 /// <summary>Configures Prometheus to scrape the members, through annotations or a PodMonitor.</summary>
 sealed class MonitoringFeature : Feature
 {
-    public override IEnumerable<Rule> Rules { get; } =
-    [new("Monitoring", Stage.Prerequisites + 100, MemberMonitor.Reconcile)];
-
     public override void ConfigureTemplate(PodBuilder pod)
     {
         if (pod.Cluster.Spec.Monitoring.Mode != MonitoringSpec.Annotations)

@@ -115,7 +115,7 @@ static class RepairRun
                 )
                 : status with
                 {
-                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.IsFrom(RestoreFeature.Repair))
+                    Message = seen.Blocked?.FirstOrDefault(blocked => blocked.IsFrom(RuleNames.Repair))
                         is { Message: { } awaited }
                         ? $"nothing has been changed yet: {awaited}"
                         : $"waiting for the operator to rebuild the StoreCluster from {status.Member}",
@@ -126,8 +126,7 @@ static class RepairRun
             return status with
             {
                 Message = seen.Blocked?.FirstOrDefault(blocked =>
-                    blocked.IsFrom(RestoreFeature.Force)
-                    && blocked.Reason.IsAnyOf(Reason.DiskLost, Reason.VolumeDeleting)
+                    blocked.IsFrom(RuleNames.Force) && blocked.Reason.IsAnyOf(Reason.DiskLost, Reason.VolumeDeleting)
                 )
                     is { Message: { } blockedMessage }
                     ? blockedMessage

@@ -1,7 +1,5 @@
 using Operator.Api;
 using Operator.Core.Backup;
-using Operator.Core.Bootstrap;
-using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
@@ -321,11 +319,11 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     static string NotStartedMessage(StoreRestore restore, StoreClusterStatus seen) =>
         seen.Blocked?.FirstOrDefault(blocked =>
             blocked.IsFrom(
-                LifecycleFeature.Validation,
-                LifecycleFeature.Ownership,
-                LifecycleFeature.Identity,
-                BootstrapFeature.Token,
-                RestoreFeature.Begin
+                RuleNames.Validate,
+                RuleNames.Ownership,
+                RuleNames.Identity,
+                RuleNames.Token,
+                RuleNames.Restore
             )
         )
             is { Message: { } message }

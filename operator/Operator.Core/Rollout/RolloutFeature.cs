@@ -7,17 +7,6 @@ namespace Operator.Core.Rollout;
 /// <summary>Applies the members' StatefulSets, and performs rolling updates and rollbacks.</summary>
 sealed class RolloutFeature : Feature
 {
-    internal static readonly Rule RollingUpdate = new("RollingUpdate", Stage.Change + 10, RestartRules.RollingUpdate);
-
-    public override IEnumerable<Rule> Rules { get; } =
-    [
-        new("Templates", Stage.Members + 10, StatefulSetRules.Reconcile),
-        new("Rollback", Stage.Repair, Rollback.Start),
-        new("RestartStuckPod", Stage.Repair + 10, RestartRules.RestartStuckPod),
-        new("ExpandBeforeUpdate", Stage.Change, QuotaGrowth.ExpandBeforeUpdate),
-        RollingUpdate,
-    ];
-
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
         [ContainerResources.CheckMemoryLimit(cluster.Spec), UpdateWindows.Check(cluster.Spec.Update)];
 

@@ -1,5 +1,4 @@
 using Operator.Api;
-using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 
 namespace Operator.Core.Rollout;
@@ -14,7 +13,7 @@ static class UpdatePendingCondition
     {
         var outdated = diagnosis.Members.Where(member => member.Outdated).Select(member => member.Name).ToList();
         var reason = plan
-            .Blocked.FirstOrDefault(blocked => blocked.IsFrom(RolloutFeature.RollingUpdate, LifecycleFeature.Pause))
+            .Blocked.FirstOrDefault(blocked => blocked.IsFrom(RuleNames.RollingUpdate, RuleNames.Pause))
             ?.Reason;
         return outdated.Count == 0
             ? null

@@ -55,7 +55,7 @@ static class ReadyCondition
             plan.Halt is { } halt
             && (
                 halt.Reason.Class == ReasonClass.NeedsAction
-                || (!diagnosis.View.IsBootstrapped && !halt.IsFrom(BootstrapFeature.Bootstrap))
+                || (!diagnosis.View.IsBootstrapped && !halt.IsFrom(RuleNames.Bootstrap))
             )
         )
             return NotReady(halt.Reason, halt.Message!);

@@ -34,10 +34,7 @@ static class VolumeSizes
                 : decision;
         };
 
-    /// <summary>
-    /// Expands the volumes. This runs in the cleanup stage, so that a StorageClass that rejects the expansion does not
-    /// block other work.
-    /// </summary>
+    /// <summary>Expands the volumes unless a member is joining or leaving.</summary>
     public static Decision? Expand(Diagnosis diagnosis) => diagnosis.Operation is null ? Resize(diagnosis) : null;
 
     public static Decision? Resize(Diagnosis diagnosis)

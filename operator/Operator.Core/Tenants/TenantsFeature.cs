@@ -4,24 +4,9 @@ using Operator.Core.Replication;
 
 namespace Operator.Core.Tenants;
 
-/// <summary>A change that the reconcile of a StoreCluster makes to the tenants in the store.</summary>
-public abstract record TenantsChange(string Description) : Step(Description);
-
-public sealed record ConfigureTenants(ClusterSettings Settings) : TenantsChange("applying spec.tenants");
-
-public sealed record RevokeTenantUsers(IReadOnlyList<string> Users)
-    : TenantsChange($"revoking {Users.Count} tenant users, starting with {Users[0]}");
-
-/// <summary>Applies spec.tenants and reports on all tenants. <see cref="TenantPlanner"/> plans each one.</summary>
+/// <summary>Validates spec.tenants and reports on all tenants. <see cref="TenantPlanner"/> plans each one.</summary>
 sealed class TenantsFeature : Feature
 {
-    public override IEnumerable<Rule> Rules { get; } =
-    [
-        new("DataStoreSecret", Stage.Repair + 22, DataStoreSecret.Reconcile) { RunsWhilePaused = true },
-        new("RevokeTenants", Stage.Repair + 24, Revoke) { RunsWhilePaused = true },
-        new("TenantSettings", Stage.Repair + 26, Configure),
-    ];
-
     public override IEnumerable<string?> Validate(StoreCluster cluster)
     {
         var spec = cluster.Spec;
@@ -41,26 +26,6 @@ sealed class TenantsFeature : Feature
             Tenants = Summarize(diagnosis.View),
         };
 
-    /// <summary>
-    /// Revokes the credentials of deleted StoreTenants. A finalizer could not guarantee this, because the author of a
-    /// StoreTenant can remove it, and it would block the deletion of a namespace while the cluster is down.
-    /// </summary>
-    static Decision? Revoke(Diagnosis diagnosis) =>
-        diagnosis.View.Observed<TenantsObservation>()?.OrphanedUsers is [_, ..] users
-            ? new RevokeTenantUsers(users)
-            : null;
-
-    static Decision? Configure(Diagnosis diagnosis) =>
-        HasPendingSettings(diagnosis.View)
-            ? new ConfigureTenants(ClusterSettings.Of(diagnosis.View.Spec.Tenants))
-            : null;
-
-    /// <summary>Settings that were made manually are left alone unless spec.tenants is or was set.</summary>
-    static bool HasPendingSettings(ClusterView view) =>
-        (view.Spec.Tenants is not null || view.Status.Tenants?.SettingsManaged == true)
-        && view.Observed<TenantsObservation>() is { } observed
-        && observed.Settings != ClusterSettings.Of(view.Spec.Tenants);
-
     static TenantsStatus? Summarize(ClusterView view)
     {
         var status = view.Observed<TenantsObservation>() is { } observed
@@ -70,7 +35,7 @@ sealed class TenantsFeature : Feature
                 CommittedBytes = observed.CommittedBytes,
                 ClusterQuotaBytes = observed.ClusterQuotaBytes,
                 Overcommitted = observed.CommittedBytes > observed.ClusterQuotaBytes ? true : null,
-                SettingsManaged = view.Spec.Tenants is not null || HasPendingSettings(view) ? true : null,
+                SettingsManaged = view.Spec.Tenants is not null || TenantRules.HasPendingSettings(view) ? true : null,
             }
             : view.Status.Tenants ?? new();
         var isRelevant =
@@ -96,7 +61,7 @@ sealed class TenantsFeature : Feature
             return ConditionValue.False(ReplicationReasons.Standby, "tenants can be changed only on the primary");
         if (view.Observed<TenantsObservation>() is not { } observed)
             return ConditionValue.Unknown(Reason.NotObserved, "cannot read the tenants from the store");
-        if (HasPendingSettings(view))
+        if (TenantRules.HasPendingSettings(view))
             return ConditionValue.False(Reason.Applying, "spec.tenants is being applied");
         return observed.CommittedBytes > observed.ClusterQuotaBytes
             ? ConditionValue.True(

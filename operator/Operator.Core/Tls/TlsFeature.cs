@@ -8,16 +8,6 @@ namespace Operator.Core.Tls;
 /// <summary>Issues, renews and mounts certificates, and rotates CAs.</summary>
 sealed class TlsFeature : Feature
 {
-    public override IEnumerable<Rule> Rules { get; } =
-    [
-        new("Certificates", Stage.Prerequisites + 40, CertificateRules.Reconcile)
-        {
-            Blocking = Blocking.UntilBootstrapped,
-            RunsWhilePaused = true,
-        },
-        new("LeftoverCertificates", Stage.Cleanup + 30, CertificateRules.Leftovers),
-    ];
-
     public override IEnumerable<string?> Validate(StoreCluster cluster) => [TlsValidation.Check(cluster)];
 
     public override IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) =>

@@ -48,7 +48,7 @@ public sealed partial class DocumentationTests
             .Split(["\n| rule |", "\n| Rule |"], StringSplitOptions.None)[1];
         var rows = table.Split("\n\n")[0].Split('\n').Where(row => row.StartsWith("| ", StringComparison.Ordinal));
         Assert.Equal(
-            new World().View().Rules.Select(rule => rule.Name),
+            RuleList.All.Select(rule => rule.Name),
             rows.SelectMany(row => row.Split('|')[1].Trim().Split(", "))
         );
     }

@@ -306,6 +306,7 @@ public sealed class FieldTests
                         {
                             Cluster = cluster,
                             Features = Planner.Features,
+                            Rules = RuleList.All,
                             ObservedAt = World.Now,
                             DefaultImage = World.Image,
                         },

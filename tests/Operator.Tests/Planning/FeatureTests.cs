@@ -9,7 +9,7 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Verifies that a feature defined only in this file takes effect once it is added to the feature list.
+/// Verifies that a feature defined only in this file takes effect once it and its rule are added to the lists.
 /// </summary>
 public sealed class FeatureTests
 {
@@ -28,7 +28,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public void A_feature_rule_runs_after_rules_with_a_lower_priority_value()
+    public void A_feature_rule_runs_after_the_rules_that_precede_it_in_the_list()
     {
         var view = Enabled(Serving()) with { Services = [] };
         Assert.Equal(RuleId.Services, Planner.Decide(Planner.Diagnose(view)).Rule);
@@ -57,24 +57,20 @@ public sealed class FeatureTests
         Assert.Equal(("False", "the port is in use"), (condition.Status, condition.Message));
     }
 
-    [Fact]
-    public void No_two_rules_have_the_same_name_or_priority()
-    {
-        var rules = Serving().Rules.ToList();
-        Assert.Distinct(rules.Select(rule => rule.Name));
-        Assert.Distinct(rules.Select(rule => rule.Priority));
-    }
-
     static ClusterView Serving() => new World().Bootstrapped(3).View();
 
-    static ClusterView Enabled(ClusterView view) => view with { Features = [.. Planner.Features, new DebugFeature()] };
+    static ClusterView Enabled(ClusterView view)
+    {
+        var rules = RuleList.All.ToList();
+        var services = rules.FindIndex(rule => rule.Name == RuleId.Services);
+        rules.Insert(services + 1, new Rule("DebugService", DebugFeature.EnsureService));
+        return view with { Features = [.. Planner.Features, new DebugFeature()], Rules = rules };
+    }
 
     sealed record DebugObservation(string Conflict);
 
     sealed class DebugFeature : Feature
     {
-        public override IEnumerable<Rule> Rules => [new("DebugService", Stage.Prerequisites + 15, EnsureService)];
-
         public override void ConfigureTemplate(PodBuilder pod) => pod.Store.Args.Add("--enable-pprof");
 
         public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
@@ -86,7 +82,7 @@ public sealed class FeatureTests
                 yield return ("DebugReady", new("False", Reason.ResourceConflict, seen.Conflict));
         }
 
-        static Decision? EnsureService(Diagnosis diagnosis)
+        public static Decision? EnsureService(Diagnosis diagnosis)
         {
             var view = diagnosis.View;
             if (view.Observed<DebugObservation>() is { } seen)

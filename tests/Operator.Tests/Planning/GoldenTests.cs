@@ -100,6 +100,7 @@ public sealed class GoldenTests
                         {
                             Cluster = cluster,
                             Features = Planner.Features,
+                            Rules = RuleList.All,
                             ObservedAt = World.Now,
                             DefaultImage = image,
                             Membership = both,

@@ -123,6 +123,7 @@ public sealed class TenantPolicyTests
         {
             Cluster = cluster with { Spec = cluster.Spec with { Network = new() { Clients = NetworkSpec.Namespace } } },
             Features = Planner.Features,
+            Rules = RuleList.All,
             ObservedAt = World.Now,
             DefaultImage = World.Image,
         };
