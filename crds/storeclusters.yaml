@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: aae1ad495776166c
+    storecluster.io/schema-hash: "840f1d5faec71384"
 spec:
   group: storecluster.io
   names:
@@ -5423,7 +5423,7 @@ spec:
                 successor:
                   type: string
                   description: The Lease of another operator installation that wants to take over but cannot read the Lease in status.operator. A running operator clears this field immediately. If the field is not cleared within two minutes, the other installation takes over.
-                epoch:
+                incarnation:
                   type: integer
                   format: int32
                   description: The incarnation number of the cluster. It is 1 if absent, and increases by one with each StoreRestore.
@@ -5756,7 +5756,7 @@ spec:
                     epoch:
                       type: integer
                       format: int64
-                      description: The number of promotions in the history of the data. It is unrelated to status.epoch.
+                      description: The number of promotions in the history of the data.
                     stage:
                       type: string
                       description: Pending until a new standby has reached its source, and then Copying, Following or SwitchingOver. It is Monitoring while a primary or fenced cluster watches its source for a promotion.

@@ -1,7 +1,7 @@
 # An in-place point-in-time recovery of the cluster example-backup (see storecluster-backup.yaml). The restore does not
 # start until you copy status.confirmation to spec.confirm:
 #   kubectl get storerestore example-pitr -o jsonpath='{.status.confirmation}'
-#   kubectl patch storerestore example-pitr --type merge -p '{"spec":{"confirm":"example-backup@epoch=1"}}'
+#   kubectl patch storerestore example-pitr --type merge -p '{"spec":{"confirm":"example-backup@incarnation=1"}}'
 apiVersion: storecluster.io/v1beta1
 kind: StoreRestore
 metadata:

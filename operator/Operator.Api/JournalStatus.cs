@@ -34,9 +34,9 @@ public sealed record JournalStatus
     )]
     public RestoreSpec? Restore { get; init; }
 
-    [JsonPropertyName("restoration")]
-    [Doc("The StoreRestore that started the current epoch. Absent in the first epoch.")]
-    public RestorationStatus? Restoration { get; init; }
+    [JsonPropertyName("inPlaceRestore")]
+    [Doc("The StoreRestore that started the current incarnation. Absent in the first incarnation.")]
+    public InPlaceRestoreStatus? InPlaceRestore { get; init; }
 
     [JsonPropertyName("repair")]
     [Doc("The latest recovery from quorum loss, in which the cluster was rebuilt from a single member.")]

@@ -16,7 +16,7 @@ public sealed record StandbyStatus
     )]
     public required string Role { get; init; }
 
-    [Doc("The number of promotions in the history of the data. It is unrelated to status.epoch.")]
+    [Doc("The number of promotions in the history of the data.")]
     public long? Epoch { get; init; }
 
     [Doc(

@@ -31,7 +31,7 @@ public sealed record StoreClusterStatus
     public string? Successor { get; init; }
 
     [Doc("The incarnation number of the cluster. It is 1 if absent, and increases by one with each StoreRestore.")]
-    public int? Epoch { get; init; }
+    public int? Incarnation { get; init; }
 
     [JsonPropertyName("clusterID")]
     [Doc(
@@ -113,7 +113,7 @@ public sealed record StoreClusterStatus
 
     [JsonPropertyName("formerClusterID")]
     [Doc("ID of the cluster that the latest StoreRestore replaced. Its backups are stored under this ID.")]
-    public string? FormerClusterId => Restoration?.FormerClusterId;
+    public string? FormerClusterId => InPlaceRestore?.FormerClusterId;
 
     [Doc("The state of each reachable member while the cluster has no quorum, with the most up-to-date member first.")]
     [ListMap("name")]
@@ -176,12 +176,12 @@ public sealed record StoreClusterStatus
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { Restore = value });
     }
 
-    /// <inheritdoc cref="JournalStatus.Restoration"/>
+    /// <inheritdoc cref="JournalStatus.InPlaceRestore"/>
     [JsonIgnore]
-    public RestorationStatus? Restoration
+    public InPlaceRestoreStatus? InPlaceRestore
     {
-        get => Journal?.Restoration;
-        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Restoration = value });
+        get => Journal?.InPlaceRestore;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { InPlaceRestore = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Repair"/>

@@ -23,7 +23,12 @@ namespace Operator.Api;
     Description = "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed"
 )]
 [PrinterColumn("Time", "string", ".spec.time", Description = "Point in time to restore")]
-[PrinterColumn("Epoch", "integer", ".status.epochAfter", Description = "Epoch of the cluster after the restore")]
+[PrinterColumn(
+    "Incarnation",
+    "integer",
+    ".status.incarnationAfter",
+    Description = "Incarnation of the cluster after the restore"
+)]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
 [PrinterColumn(
     "Message",
@@ -186,11 +191,15 @@ public sealed record StoreRestoreSpec
     public string SafetyBackup { get; init; } = Required;
 
     [Doc(
-        "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N or"
-            + " TENANT@epoch=N.M. Nothing is changed until it is set. The value includes the epoch that is replaced, so"
-            + " it is valid only once."
+        "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@incarnation=N or"
+            + " TENANT@incarnation=N.M. Nothing is changed until it is set. The value includes the incarnation"
+            + " that is replaced, so it is valid only once."
     )]
-    [Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$", "payments@epoch=1", MaxLength = 94)]
+    [Pattern(
+        "^[a-z]([-a-z0-9]*[a-z0-9])?@incarnation=[0-9]{1,10}([.][0-9]{1,20})?$",
+        "payments@incarnation=1",
+        MaxLength = 100
+    )]
     public string? Confirm { get; init; }
 }
 
@@ -248,8 +257,8 @@ public sealed record StoreRestoreStatus
     [Doc("ID of the cluster that the restore replaces.")]
     public string? ClusterId { get; init; }
 
-    [Doc("The epoch of the StoreCluster after the restore.")]
-    public int? EpochAfter { get; init; }
+    [Doc("The incarnation of the StoreCluster after the restore.")]
+    public int? IncarnationAfter { get; init; }
 
     [Doc(
         "The latest backed-up revision of the cluster when the restore was planned. Writes after the recovery point are"

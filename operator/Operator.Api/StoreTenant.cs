@@ -74,8 +74,8 @@ public sealed record StoreTenant : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     /// <summary>The other cluster of a running or requested move, or <c>null</c> if there is none.</summary>
     [JsonIgnore]
-    public TenantClusterReference? PeerCluster =>
-        Qualify(Status?.Move?.Peer ?? Spec.ClusterRef) is var peer && peer != HostCluster ? peer : null;
+    public TenantClusterReference? OtherCluster =>
+        Qualify(Status?.Move?.OtherCluster ?? Spec.ClusterRef) is var other && other != HostCluster ? other : null;
 
     TenantClusterReference Qualify(TenantClusterReference cluster) =>
         cluster.Namespace is null ? cluster with { Namespace = Metadata.NamespaceProperty } : cluster;

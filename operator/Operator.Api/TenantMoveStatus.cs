@@ -42,7 +42,7 @@ public sealed record TenantMoveStatus
 
     /// <summary>The cluster of the move that does not serve the tenant.</summary>
     [JsonIgnore]
-    public TenantClusterReference Peer => Phase == Draining ? Source : Target;
+    public TenantClusterReference OtherCluster => Phase == Draining ? Source : Target;
 }
 
 public sealed record TenantMoveProgress

@@ -26,7 +26,7 @@ static class Plugin
             MemberCommands.Target,
             EtcdctlCommand.Arguments
         );
-        Symbol[] waits = [name, Progress.Wait, Progress.Timeout];
+        Symbol[] waits = [name, OperationProgress.Wait, OperationProgress.Timeout];
         Symbol[] connects = [name, Invocation.Member];
         Add(
             "status",
@@ -53,7 +53,13 @@ static class Plugin
             "restore-tenant",
             "Restore one StoreTenant to a point in time",
             RestoreCommand.RunForTenantAsync,
-            [RestoreCommand.Tenant, Progress.Wait, Progress.Timeout, .. RestoreCommand.TenantFlags, yes]
+            [
+                RestoreCommand.Tenant,
+                OperationProgress.Wait,
+                OperationProgress.Timeout,
+                .. RestoreCommand.TenantFlags,
+                yes,
+            ]
         );
         Add("check", "Validate manifests with a server-side dry run", CheckCommand.RunAsync, [CheckCommand.Filename]);
         Add("report", "Collect objects, events and logs for a bug report", ReportCommand.RunAsync, [name, system]);

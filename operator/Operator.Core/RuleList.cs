@@ -113,7 +113,7 @@ public static class RuleList
         // Planned changes follow all repairs. The volume size caps the quota, so members would restart twice if the
         // volumes grew after the update.
         new("ExpandBeforeUpdate", QuotaGrowth.ExpandBeforeUpdate),
-        // An update that can proceed precedes scaling. If it needs another voter, it declines so that Scale can add one.
+        // An update precedes scaling. If it needs another voter, it declines so that Scale can add one.
         new(RuleNames.RollingUpdate, RestartRules.RollingUpdate),
         new("Scale", MemberListAgreement.Require(MembershipRules.Scale)),
         // The volumes of removed members are deleted only after Scale has added their replacements.

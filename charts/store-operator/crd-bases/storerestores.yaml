@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: d26c667eec3c2d67
+    storecluster.io/schema-hash: "18a8860946d4fe2e"
 spec:
   group: storecluster.io
   names:
@@ -39,10 +39,10 @@ spec:
           type: string
           jsonPath: ".spec.time"
           description: Point in time to restore
-        - name: Epoch
+        - name: Incarnation
           type: integer
-          jsonPath: ".status.epochAfter"
-          description: Epoch of the cluster after the restore
+          jsonPath: ".status.incarnationAfter"
+          description: Incarnation of the cluster after the restore
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
@@ -347,12 +347,12 @@ spec:
                     - None
                 confirm:
                   type: string
-                  description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N or TENANT@epoch=N.M. Nothing is changed until it is set. The value includes the epoch that is replaced, so it is valid only once. Example: payments@epoch=1."
-                  pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$"
+                  description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@incarnation=N or TENANT@incarnation=N.M. Nothing is changed until it is set. The value includes the incarnation that is replaced, so it is valid only once. Example: payments@incarnation=1."
+                  pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@incarnation=[0-9]{1,10}([.][0-9]{1,20})?$"
                   x-kubernetes-validations:
-                    - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$')"
-                      message: "must have a valid format, such as payments@epoch=1"
-                  maxLength: 94
+                    - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@incarnation=[0-9]{1,10}([.][0-9]{1,20})?$')"
+                      message: "must have a valid format, such as payments@incarnation=1"
+                  maxLength: 100
               x-kubernetes-validations:
                 - rule: "has(self.clusterRef) != has(self.tenantRef)"
                   message: a restore must set exactly one of 'clusterRef' and 'tenantRef'
@@ -756,10 +756,10 @@ spec:
                 clusterID:
                   type: string
                   description: ID of the cluster that the restore replaces.
-                epochAfter:
+                incarnationAfter:
                   type: integer
                   format: int32
-                  description: The epoch of the StoreCluster after the restore.
+                  description: The incarnation of the StoreCluster after the restore.
                 currentRevision:
                   type: integer
                   format: int64

@@ -13,7 +13,8 @@ static class BackupCommands
             throw new PluginException(NotConfigured(cluster));
         var request = new StoreBackup { Spec = new() { ClusterRef = new() { Name = cluster.Name() } } };
         request.Metadata.GenerateName = $"{cluster.Name()}-";
-        await Progress.FollowAsync(run, await run.Kubectl.CreateAsync(request), "created", now => now.Status switch
+        await OperationProgress.FollowAsync(run, await run.Kubectl.CreateAsync(request), "created", now =>
+            now.Status switch
             {
                 { Phase: StoreBackupStatus.Failed } failed => throw new PluginException(
                     $"backup failed: {failed.Message}"
@@ -23,7 +24,8 @@ static class BackupCommands
                     $"Backed up revision {taken.Revision} to {taken.Location}"
                 ),
                 var running => new(Done: false, running?.Message, running?.Conditions),
-            });
+            }
+        );
     }
 
     public static async Task ListAsync(Invocation run)

@@ -9,8 +9,8 @@ static class LifecycleCommands
     {
         var (cluster, now) = (await run.GetActiveClusterAsync(), Terminal.FormatTime(DateTime.UtcNow));
         await run.Kubectl.AnnotateAsync(cluster, Annotations.RestartedAt, now);
-        await Progress.FollowAsync(run, cluster, "rolling restart requested", current =>
-            Progress.Evaluate(
+        await OperationProgress.FollowAsync(run, cluster, "rolling restart requested", current =>
+            OperationProgress.Evaluate(
                 current,
                 "Restarted.",
                 current.Status?.RestartedAt == current.GetAnnotation(Annotations.RestartedAt)
@@ -26,8 +26,8 @@ static class LifecycleCommands
             "Clients cannot connect until you resume it. The volumes are kept."
         );
         await run.Kubectl.SetSpecAsync(cluster, "suspend", true);
-        await Progress.FollowAsync(run, cluster, "suspending", now =>
-            Progress.Evaluate(now, "Suspended.", now.Spec.Suspend)
+        await OperationProgress.FollowAsync(run, cluster, "suspending", now =>
+            OperationProgress.Evaluate(now, "Suspended.", now.Spec.Suspend)
         );
     }
 
@@ -37,8 +37,8 @@ static class LifecycleCommands
         // Remove the field instead of setting it to false, so that the plugin does not own a field that Helm or Flux
         // may apply.
         await run.Kubectl.SetSpecAsync(cluster, "suspend", null);
-        await Progress.FollowAsync(run, cluster, "resuming", now =>
-            Progress.Evaluate(now, "Ready.", !now.Spec.Suspend)
+        await OperationProgress.FollowAsync(run, cluster, "resuming", now =>
+            OperationProgress.Evaluate(now, "Ready.", !now.Spec.Suspend)
         );
     }
 }

@@ -35,8 +35,8 @@ static class MemberCommands
             $"The volume of {member.Name} is {(isKept ? "kept" : "deleted once all members are ready")}."
         );
         await run.Kubectl.AnnotateAsync(cluster, Annotations.ReplaceMember, member.Name);
-        await Progress.FollowAsync(run, cluster, $"replacing {member.Name}", now =>
-            Progress.Evaluate(
+        await OperationProgress.FollowAsync(run, cluster, $"replacing {member.Name}", now =>
+            OperationProgress.Evaluate(
                 now,
                 $"{member.Name} has been replaced. Members: {Names(now)}",
                 Find(now, member.Name) is null
@@ -49,7 +49,7 @@ static class MemberCommands
         var cluster = await run.GetActiveClusterAsync();
         var (target, term) = (ChooseLeader(cluster, run.Parsed.GetValue(Target)), cluster.Status!.Term ?? 0);
         await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
-        await Progress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
+        await OperationProgress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
         {
             if (now.Status is { Leader: { } elected } && elected != target && now.Status.Term > term)
                 throw new PluginException($"{elected} was elected leader before the transfer completed; try again");

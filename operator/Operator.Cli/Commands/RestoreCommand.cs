@@ -78,7 +78,7 @@ static class RestoreCommand
         }
 
         await run.Kubectl.SetSpecAsync(restore, "confirm", confirmation);
-        await Progress.FollowAsync(run, restore, "confirmed", now =>
+        await OperationProgress.FollowAsync(run, restore, "confirmed", now =>
             now.Status is { Phase: StoreRestoreStatus.Failed }
                 ? throw new PluginException($"restore failed: {now.Status.Message}")
                 : new(now.Status is { IsFinished: true }, now.Status?.Message, now.Status?.Conditions)
@@ -90,7 +90,7 @@ static class RestoreCommand
         var waited = Stopwatch.StartNew();
         bool IsDecided(string? phase) =>
             phase is not null && (phase != StoreRestoreStatus.Pending || waited.Elapsed >= PendingGracePeriod);
-        var planned = await Progress.WaitUntilDoneAsync(run, restore, now =>
+        var planned = await OperationProgress.WaitUntilDoneAsync(run, restore, now =>
             new(IsDecided(now.Status?.Phase), now.Status?.Message)
         );
         if (planned.Status?.Confirmation is not { } confirmation)

@@ -12,7 +12,7 @@ namespace Operator.Controller.Controllers;
 /// Updates an object's status to report that the object cannot be decoded or that its reconcile threw an exception. The
 /// writer patches raw JSON, because the typed object may be unavailable.
 /// </summary>
-sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
+sealed class FailureStatusWriter(KubeApi api, LeadershipGuard guard, TimeProvider time)
 {
     const int MaxMessageLength = 1024;
 
@@ -59,7 +59,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         };
         if (typeof(T) == typeof(StoreBackup) || typeof(T) == typeof(StoreRestore))
             status["message"] = message;
-        fence.Require();
+        guard.Require();
         var patch = new JsonObject { ["status"] = status };
         var rejected = await api.PatchStatusAsync<T>(key, patch.ToJsonString(), cancellation);
         return rejected is { NotFound: false } ? rejected : null;

@@ -8,7 +8,7 @@ using Operator.Controller.LeaderElection;
 namespace Operator.Controller.Controllers;
 
 /// <summary>Writes the status of a custom resource as a compare-and-swap on the observed resource version.</summary>
-sealed class StatusClient(KubeApi api, Caches caches, Fence fence)
+sealed class StatusClient(KubeApi api, Caches caches, LeadershipGuard guard)
 {
     /// <summary>The time to allow for the watch to deliver a deletion event.</summary>
     static readonly TimeSpan WatchDelay = TimeSpan.FromSeconds(1);
@@ -18,7 +18,7 @@ sealed class StatusClient(KubeApi api, Caches caches, Fence fence)
     public async Task<Result?> WriteAsync<T>(T updated, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
-        fence.Require();
+        guard.Require();
         if (caches.Update(await api.ReplaceStatusAsync(updated, cancellation)).Error is not { } error)
             return null;
         if (!error.IsOutdated)

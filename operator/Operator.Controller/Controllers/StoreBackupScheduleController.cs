@@ -17,12 +17,12 @@ namespace Operator.Controller.Controllers;
 sealed class StoreBackupScheduleController(
     KubeApi api,
     Caches caches,
-    Fence fence,
+    LeadershipGuard guard,
     EventRecorder events,
     TimeProvider time
 ) : IReconciler<StoreBackupSchedule>
 {
-    readonly StatusClient statuses = new(api, caches, fence);
+    readonly StatusClient statuses = new(api, caches, guard);
 
     /// <summary>The last error from deleting an old StoreBackup, by schedule.</summary>
     readonly ConcurrentDictionary<ObjectKey, ReconcileError> deleteErrors = new();
@@ -80,7 +80,7 @@ sealed class StoreBackupScheduleController(
         CancellationToken cancellation
     )
     {
-        fence.Require();
+        guard.Require();
         var response = await api.CreateAsync(desired, cancellation);
         if (response.Error is { Conflict: true })
             response = await api.GetAsync<StoreBackup>(ObjectKey.Of(desired), cancellation);
@@ -94,7 +94,7 @@ sealed class StoreBackupScheduleController(
 
     async Task<ReconcileError?> DeleteAsync(StoreBackup old, CancellationToken cancellation)
     {
-        fence.Require();
+        guard.Require();
         var error = await api.DeleteAsync<StoreBackup>(ObjectKey.Of(old), old.Metadata.Uid, cancellation);
         if (error is { IsOutdated: false })
             return new WrappedError($"StoreBackup {old.Metadata.Name} could not be deleted", error);

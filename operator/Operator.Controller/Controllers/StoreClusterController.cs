@@ -266,7 +266,7 @@ sealed partial class StoreClusterController(
                 or Step.ScaleStatefulSet { Replicas: 0 }
                 or Step.DeleteClaim
                 or Step.MarkClaim { Mark.IsRemoved: true }
-                or Promote
+                or PromoteLearner
                 or RemoveMember;
 
     /// <summary>

@@ -64,7 +64,7 @@ sealed partial class StoreTenantController(
         var key = ObjectKey.Of(entity);
         var view = await observer.ObserveAsync(entity, cancellation);
         var plan = TenantPlanner.Decide(view);
-        if (plan is { Step: MoveStep.Record record })
+        if (plan is { Step: MoveStep.WriteStatus record })
             return await RecordAsync(entity, record, cancellation);
         if (plan is { Step: not null, Move: null })
             return await ExecuteAsync(view, plan, cancellation);
@@ -90,13 +90,13 @@ sealed partial class StoreTenantController(
         steps.TryRemove(key, out _);
     }
 
-    async Task<Result> RecordAsync(StoreTenant tenant, MoveStep.Record step, CancellationToken cancellation)
+    async Task<Result> RecordAsync(StoreTenant tenant, MoveStep.WriteStatus step, CancellationToken cancellation)
     {
         LogStep(ObjectKey.Of(tenant), step);
         var status = (tenant.Status ?? new()) with { ClusterRef = step.Host, Move = step.Move };
         if (await statuses.WriteAsync(tenant with { Status = status }, cancellation) is { } unwritten)
             return unwritten;
-        if (step.Event == MoveStep.Record.Abandoned)
+        if (step.Event == MoveStep.WriteStatus.Abandoned)
             events.Warning(tenant, step.Event, step.Message);
         else if (step.Event is not null)
             events.Normal(tenant, step.Event, step.Message);

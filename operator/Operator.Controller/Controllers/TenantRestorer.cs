@@ -15,7 +15,7 @@ sealed class TenantRestorer(
     StoreTenantObserver observer,
     TenantHosts hosts,
     Caches caches,
-    Fence fence,
+    LeadershipGuard guard,
     TimeProvider time
 )
 {
@@ -64,8 +64,8 @@ sealed class TenantRestorer(
         var key = ObjectKey.Of(restore);
         if (!starts.TryGetValue(key, out var call))
         {
-            fence.Require();
-            var cancellation = CancellationTokenSource.CreateLinkedTokenSource(fence.Lost);
+            guard.Require();
+            var cancellation = CancellationTokenSource.CreateLinkedTokenSource(guard.Lost);
             var response = SendAsync(restore, view, TenantRestoreCall.Start, cancellation.Token);
             starts[key] = call = new(restore.Metadata.Uid, cancellation, response);
         }

@@ -24,7 +24,7 @@ sealed class Executor(
     LoginTokens tokens,
     TenantHosts tenants,
     EventRecorder events,
-    Fence fence
+    LeadershipGuard guard
 )
 {
     readonly DriftReporter drift = new(events);
@@ -34,7 +34,7 @@ sealed class Executor(
 
     public Task<ReconcileError?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
     {
-        fence.Require();
+        guard.Require();
         var writer = new ObjectWriter(api, caches, view, cancellation);
         return step switch
         {

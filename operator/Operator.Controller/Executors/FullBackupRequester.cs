@@ -20,7 +20,7 @@ sealed class FullBackupRequester(
     MemberClient members,
     AgentClient agents,
     AuthObserver authentication,
-    Fence fence,
+    LeadershipGuard guard,
     TimeProvider time
 )
 {
@@ -32,7 +32,7 @@ sealed class FullBackupRequester(
         CancellationToken cancellation
     )
     {
-        fence.Require();
+        guard.Require();
         // Backup requests are rare, so the certificates are read again for every request.
         var view = await new CertificateObserver(api).AddToAsync(
             new ClusterView

@@ -13,7 +13,7 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
         var address = step switch
         {
             MoveLeader move => members.EndpointOf(view, move.From),
-            Promote promote => AnyMember(view, promote.Member),
+            PromoteLearner promote => AnyMember(view, promote.Member),
             RemoveMember remove => AnyMember(view, remove.Member),
             _ => AnyMember(view, subject: null),
         };
@@ -27,7 +27,7 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
                     new() { PeerURLs = { add.PeerUrl }, IsLearner = true },
                     member.LongTimeout
                 ),
-            Promote promote => async () =>
+            PromoteLearner promote => async () =>
                 await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.LongTimeout),
             RemoveMember remove => async () =>
                 await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.LongTimeout),

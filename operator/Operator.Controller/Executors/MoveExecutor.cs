@@ -11,7 +11,7 @@ sealed class MoveExecutor(TenantHosts hosts)
 {
     public async Task<ReconcileError?> ExecuteAsync(TenantView view, MoveStep step, CancellationToken cancellation)
     {
-        var (name, receiver) = (view.Tenant.StoreName, step is MoveStep.Unfence ? view : view.Peer!);
+        var (name, receiver) = (view.Tenant.StoreName, step is MoveStep.Unfence ? view : view.OtherClusterView!);
         if (hosts.Connect(receiver.Cluster!, cancellation)?.Replication is not { } client)
             return new NoMemberAvailableError();
         return step switch

@@ -64,7 +64,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             return null;
         // Before the first member starts, check the PVCs of all members. If only the first member's PVC had been lost,
         // that member would bootstrap a new cluster while the other PVCs still contain data.
-        var others = view is { IsBootstrapped: false, Status.Restoration: null } ? view.Spec.Replicas : 0;
+        var others = view is { IsBootstrapped: false, Status.InPlaceRestore: null } ? view.Spec.Replicas : 0;
         var members = Enumerable.Range(1, others).Select(number => new MemberName(view.Name, number));
         foreach (var needed in members.Prepend(member).Distinct())
         {

@@ -13,13 +13,18 @@ namespace Operator.Controller.Executors;
 /// failed write does not stop the reconcile, because revisions are only a fallback and the next reconcile retries the
 /// write.
 /// </summary>
-sealed class RevisionWriter(KubeApi api, ObjectCache<V1ControllerRevision> cache, Fence fence, EventRecorder events)
+sealed class RevisionWriter(
+    KubeApi api,
+    ObjectCache<V1ControllerRevision> cache,
+    LeadershipGuard guard,
+    EventRecorder events
+)
 {
     public async Task StoreAsync(ClusterView view, StoreClusterStatus status, CancellationToken cancellation)
     {
         foreach (var revision in SpecRevisions.Required(view, status))
         {
-            fence.Require();
+            guard.Require();
             // Use server-side apply, which stores the data with sorted keys. Otherwise, any later patch would reorder
             // the keys and be rejected as a change to immutable data. For example, the garbage collector sends such a
             // patch for --cascade=orphan.
@@ -40,7 +45,7 @@ sealed class RevisionWriter(KubeApi api, ObjectCache<V1ControllerRevision> cache
     {
         foreach (var revision in SpecRevisions.Obsolete(view, status))
         {
-            fence.Require();
+            guard.Require();
             var key = ObjectKey.Of(revision);
             if (await api.DeleteAsync<V1ControllerRevision>(key, revision.Uid(), cancellation) is null)
                 cache.Remove(revision);

@@ -14,16 +14,16 @@ using Operator.Core.Tenants;
 namespace Operator.Controller.Executors;
 
 /// <summary>Executes one step for a StoreTenant. Errors that only show that the view is outdated are ignored.</summary>
-sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence fence)
+sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, LeadershipGuard guard)
 {
     readonly MoveExecutor moves = new(hosts);
 
     public async Task<ReconcileError?> ExecuteAsync(TenantView view, TenantStep step, CancellationToken cancellation)
     {
-        fence.Require();
+        guard.Require();
         return step switch
         {
-            MoveStep.AtPeer peer => await ExecuteAsync(view.Peer!, peer.Step, cancellation),
+            MoveStep.InOtherCluster other => await ExecuteAsync(view.OtherClusterView!, other.Step, cancellation),
             MoveStep move => await moves.ExecuteAsync(view, move, cancellation),
             TenantStep.SetFinalizer set => await SetFinalizerAsync(view.Tenant, set.IsPresent, cancellation),
             TenantStep.Delete { Object: V1Service service } => await DeleteAsync(service, cancellation),

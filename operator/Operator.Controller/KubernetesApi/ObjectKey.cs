@@ -12,7 +12,7 @@ readonly record struct ObjectKey(string Namespace, string Name)
 
     /// <summary>Returns whether this cluster serves the tenant or takes part in its move.</summary>
     public bool IsClusterOf(StoreTenant tenant) =>
-        this == Of(tenant.HostCluster) || (tenant.PeerCluster is { } peer && this == Of(peer));
+        this == Of(tenant.HostCluster) || (tenant.OtherCluster is { } other && this == Of(other));
 
     public override string ToString() => $"{Namespace}/{Name}";
 }

@@ -32,21 +32,21 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
     /// shutdown.
     /// </summary>
     /// <returns><c>true</c> if the Lease was lost, or <c>false</c> if cancellation was requested.</returns>
-    public async Task<bool> RunAsync(Func<Fence, Task> lead, CancellationToken cancellation)
+    public async Task<bool> RunAsync(Func<LeadershipGuard, Task> lead, CancellationToken cancellation)
     {
         var held = await AcquireAsync(cancellation);
-        using var fence = new Fence(
+        using var guard = new LeadershipGuard(
             time,
             held + RenewDeadline.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond,
             cancellation
         );
         OperatorMetrics.Leader.Observe(() => 1, key.Name);
         LogLeading(identity);
-        using var renewing = CancellationTokenSource.CreateLinkedTokenSource(fence.Lost);
-        var renewal = RenewAsync(fence, renewing.Token);
+        using var renewing = CancellationTokenSource.CreateLinkedTokenSource(guard.Lost);
+        var renewal = RenewAsync(guard, renewing.Token);
         try
         {
-            await lead(fence);
+            await lead(guard);
         }
         finally
         {
@@ -74,7 +74,7 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         }
     }
 
-    async Task RenewAsync(Fence fence, CancellationToken cancellation)
+    async Task RenewAsync(LeadershipGuard guard, CancellationToken cancellation)
     {
         try
         {
@@ -83,7 +83,7 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
                 await Task.Delay(RetryPeriod, time, cancellation);
                 var started = time.GetTimestamp();
                 if (await TryAsync(TryRenewAsync, cancellation))
-                    fence.Extend(started, RenewDeadline);
+                    guard.Extend(started, RenewDeadline);
             }
         }
         catch (OperationCanceledException)

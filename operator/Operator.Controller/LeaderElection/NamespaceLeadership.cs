@@ -29,7 +29,7 @@ namespace Operator.Controller.LeaderElection;
 sealed class NamespaceLeadership(
     KubeApi api,
     ObjectCache<StoreCluster> clusters,
-    Fence fence,
+    LeadershipGuard guard,
     string? own,
     TimeProvider time
 )
@@ -116,7 +116,7 @@ sealed class NamespaceLeadership(
             return time.GetElapsedTime(probes.GetOrAdd(key, now), now) < TakeoverDelay;
         if (probes.TryGetValue(key, out var probedAt) && time.GetElapsedTime(probedAt, now) < ProbeInterval)
             return true;
-        fence.Require();
+        guard.Require();
         var probe = new JsonObject
         {
             ["metadata"] = new JsonObject { ["resourceVersion"] = cluster.Metadata.ResourceVersion },

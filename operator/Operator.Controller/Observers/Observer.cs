@@ -50,7 +50,7 @@ sealed class Observer(
         var approved = caches
             .RestoresOf(key)
             .Where(restore => restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining })
-            .OrderByDescending(restore => restore.Status!.EpochAfter)
+            .OrderByDescending(restore => restore.Status!.IncarnationAfter)
             .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
             .FirstOrDefault();
         var view = AcceptedSpec.Resolve(
@@ -236,8 +236,8 @@ sealed class Observer(
     }
 
     /// <summary>
-    /// Returns the members that can be queried. Members of a previous epoch are excluded, because they belong to a
-    /// different cluster.
+    /// Returns the members that can be queried. Members of a previous incarnation are excluded, because they belong to
+    /// a different cluster.
     /// </summary>
     IEnumerable<(MemberName Name, MemberEndpoint Address)> Reachable(ClusterView view)
     {

@@ -14,17 +14,17 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
 {
     public async Task<TenantView> ObserveAsync(StoreTenant tenant, CancellationToken cancellation)
     {
-        if (tenant.PeerCluster is not { } other)
+        if (tenant.OtherCluster is not { } otherCluster)
             return await ObserveHostAsync(tenant, cancellation);
         // The source is fenced before the target is promoted, so this order never shows both as serving the tenant.
-        var peer = await ObservePeerAsync(tenant, other, cancellation);
+        var other = await ObserveOtherClusterAsync(tenant, otherCluster, cancellation);
         var hasRestore = caches.Restores.All.Any(restore =>
             restore.Status?.IsInProgress == true && caches.TenantOf(restore)?.Uid() == tenant.Uid()
         );
-        return await ObserveHostAsync(tenant, cancellation) with { Peer = peer, HasRestore = hasRestore };
+        return await ObserveHostAsync(tenant, cancellation) with { OtherClusterView = other, HasRestore = hasRestore };
     }
 
-    async Task<TenantView> ObservePeerAsync(
+    async Task<TenantView> ObserveOtherClusterAsync(
         StoreTenant tenant,
         TenantClusterReference cluster,
         CancellationToken cancellation

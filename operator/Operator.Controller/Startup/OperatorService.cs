@@ -85,11 +85,11 @@ sealed partial class OperatorService(
         {
             await caches.Synced.WaitAsync(stopping);
             LogSynced();
-            Task Lead(Fence fence) => LeadAsync(api, caches, queues, events, metrics, fence);
+            Task Lead(LeadershipGuard guard) => LeadAsync(api, caches, queues, events, metrics, guard);
             var lease = new ObjectKey(options.LeaseNamespace, options.LeaseName);
             if (options.LeaderElect)
                 return await new LeaderElector(api, lease, options.Identity, time, log).RunAsync(Lead, stopping);
-            using var open = Fence.Open(time, stopping);
+            using var open = LeadershipGuard.Open(time, stopping);
             await Lead(open);
             return false;
         }
@@ -118,7 +118,7 @@ sealed partial class OperatorService(
         WorkQueues queues,
         EventRecorder events,
         ClusterMetrics metrics,
-        Fence fence
+        LeadershipGuard guard
     )
     {
         using var members = new MemberClient(time, MemberConnection.Open);
@@ -128,13 +128,13 @@ sealed partial class OperatorService(
             foreach (var tenant in caches.TenantsOf(cluster))
                 queues.Tenants.Add(ObjectKey.Of(tenant));
         });
-        var statuses = new StatusClient(api, caches, fence);
+        var statuses = new StatusClient(api, caches, guard);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
-        var backupRequester = new FullBackupRequester(api, members, agents, authentication, fence, time);
+        var backupRequester = new FullBackupRequester(api, members, agents, authentication, guard, time);
         var leadership = new NamespaceLeadership(
             api,
             caches.Clusters,
-            fence,
+            guard,
             options.LeaderElect ? $"{options.LeaseNamespace}/{options.LeaseName}" : null,
             time
         );
@@ -156,9 +156,9 @@ sealed partial class OperatorService(
                     : null
             ),
             new CacheRefresher(api, caches),
-            new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
+            new Executor(api, caches, members, authentication, tokens, hosts, events, guard),
             new StatusWriter(statuses, events, log),
-            new RevisionWriter(api, caches.Revisions, fence, events),
+            new RevisionWriter(api, caches.Revisions, guard, events),
             tokens,
             events,
             metrics,
@@ -166,18 +166,18 @@ sealed partial class OperatorService(
             leadership.Own,
             log
         );
-        var failures = new FailureStatusWriter(api, fence, time);
+        var failures = new FailureStatusWriter(api, guard, time);
         Task Run<T>(WorkQueue queue, ObjectCache<T> cache, IReconciler<T> reconciler, int workers = 1)
             where T : class, IKubernetesObject<V1ObjectMeta> =>
             new ReconcileLoop<T>(queue, cache, time, log, failures).RunAsync(
                 new NamespaceLeaderFilter<T>(reconciler, leadership, caches, events),
                 workers,
-                fence.Lost
+                guard.Lost
             );
         var tenantObserver = new StoreTenantObserver(api, caches, hosts, options.Platform.ClusterDomain, time);
         var tenants = new StoreTenantController(
             tenantObserver,
-            new TenantExecutor(api, caches, hosts, fence),
+            new TenantExecutor(api, caches, hosts, guard),
             statuses,
             caches,
             events,
@@ -188,7 +188,7 @@ sealed partial class OperatorService(
             caches,
             agents,
             backupRequester,
-            new TenantRestorer(tenantObserver, hosts, caches, fence, time),
+            new TenantRestorer(tenantObserver, hosts, caches, guard, time),
             queues.Clusters.Add,
             events,
             time
@@ -203,7 +203,7 @@ sealed partial class OperatorService(
             Run(
                 queues.Schedules,
                 caches.Schedules,
-                new StoreBackupScheduleController(api, caches, fence, events, time)
+                new StoreBackupScheduleController(api, caches, guard, events, time)
             ),
             Run(queues.Restores, caches.Restores, restores),
             Run(queues.Tenants, caches.Tenants, tenants, options.Workers)

@@ -35,9 +35,9 @@ static class BootstrapRules
             return new Decision.Halt(awaited.Reason, awaited.Message);
         return new MintToken(existing?.Token)
         {
-            // Use a higher epoch than that of any retained data, so that a reapplied StoreCluster resumes from the new
-            // cluster's data.
-            Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : existing?.Epoch,
+            // Use a higher incarnation than that of any retained data, so that a reapplied StoreCluster resumes from
+            // the new cluster's data.
+            Incarnation = left.Count > 0 ? left.Max(data => data.Mark.Incarnation) + 1 : existing?.Incarnation,
             Bootstrap = BootstrapSource.Identify(view.Spec),
             Restore = view.Spec.Bootstrap?.Restore?.Backup is null ? null : (source as RestoreSource.Resolved)?.Restore,
         };
@@ -174,13 +174,14 @@ static class BootstrapRules
                     + $" from them, set spec.bootstrap.etcd.switchOver: true. To keep them and copy the data from etcd"
                     + $" again, {IgnoreInstructions(view, retained)}"
             );
-        // The ignored data may belong to a later epoch than the data that is resumed. Give the resumed cluster the
-        // highest epoch, so that a reapplied StoreCluster selects it even if the spec no longer lists the ignored data.
+        // The ignored data may belong to a later incarnation than the data that is resumed. Give the resumed cluster
+        // the highest incarnation, so that a reapplied StoreCluster selects it even if the spec no longer lists the
+        // ignored data.
         var ignored = left.Where(data => data.IsBootstrapped && data.Mark.Token != retained.Mark.Token);
-        var epoch = ignored.Select(data => data.Mark.Epoch + 1).Append(retained.Mark.Epoch).Max();
+        var incarnation = ignored.Select(data => data.Mark.Incarnation + 1).Append(retained.Mark.Incarnation).Max();
         return new MintToken(retained.Mark.Token, retained)
         {
-            Epoch = epoch > 1 ? epoch : null,
+            Incarnation = incarnation > 1 ? incarnation : null,
             Bootstrap = retained.Mark.Bootstrap,
         };
     }
@@ -248,13 +249,14 @@ static class BootstrapRules
                     + " bootstrapping a new cluster"
             );
         if (
-            view.Status.Restoration is null
+            view.Status.InPlaceRestore is null
             && RestoreSource.Resolve(view) is null
             && diagnosis.Members.Any(IsRestoring)
         )
             return new Decision.Halt(
                 BootstrapReasons.StatusLost,
-                $"epoch {view.Epoch} was started by a StoreRestore, but both that StoreRestore and its record in status"
+                $"incarnation {view.Incarnation} was started by a StoreRestore, but both that StoreRestore"
+                    + " and its record in status"
                     + $" are missing, so the cluster is not bootstrapped. Create another StoreRestore that sets"
                     + $" spec.from and spec.backupSetID"
             );
@@ -302,7 +304,7 @@ static class BootstrapRules
     /// repair can use that member once the cluster is recorded as bootstrapped.
     /// </summary>
     static bool BelongsToLargerCluster(ClusterView view, MemberHealth seed) =>
-        view.Status.Restoration is null
+        view.Status.InPlaceRestore is null
         && seed is { Report.Leader: 0, Claim: not null, Pod: { Metadata.DeletionTimestamp: null } pod }
         && PodHealth.IsStuck(pod, seed.Name, view.ObservedAt);
 

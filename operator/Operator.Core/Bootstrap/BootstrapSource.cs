@@ -84,7 +84,7 @@ static partial class BootstrapSource
     public static string? Check(StoreCluster cluster)
     {
         // A StoreRestore clears bootstrapTime until the restored cluster has bootstrapped.
-        var isBootstrapped = cluster.Status is not { BootstrappedAt: null, Restoration: null };
+        var isBootstrapped = cluster.Status is not { BootstrappedAt: null, InPlaceRestore: null };
         return
             cluster.Status?.ClusterToken is null
             || Matches(cluster.Spec, cluster.Status.Bootstrap)

@@ -21,8 +21,8 @@ public sealed record MintToken(string? Recovered, RetainedData? Retained = null)
     /// <inheritdoc cref="StoreClusterStatus.Restore"/>
     public RestoreSpec? Restore { get; init; }
 
-    /// <summary>The epoch, or <c>null</c> for the first epoch.</summary>
-    public int? Epoch { get; init; }
+    /// <summary>The incarnation, or <c>null</c> for the first incarnation.</summary>
+    public int? Incarnation { get; init; }
 }
 
 public sealed record RecordToken(string Token, MintToken Minted) : Step.Journal("assigning the cluster token")
@@ -34,7 +34,7 @@ public sealed record RecordToken(string Token, MintToken Minted) : Step.Journal(
             ClusterToken = Token,
             Bootstrap = Minted.Bootstrap,
             Restore = Minted.Restore,
-            Epoch = Minted.Epoch,
+            Incarnation = Minted.Incarnation,
         };
         return Minted.Retained switch
         {

@@ -57,7 +57,7 @@ public static class RestoreContainer
     /// </summary>
     static IEnumerable<string> RevisionFloorArguments(StoreCluster cluster)
     {
-        if (cluster.Status?.Restoration is { AboveRevision: var above and > 0 })
+        if (cluster.Status?.InPlaceRestore is { AboveRevision: var above and > 0 })
             yield return $"--above-revision={above}";
     }
 }

@@ -12,14 +12,16 @@ static class RestoreReport
     /// </summary>
     public static string Advice(ClusterView view, MemberHealth failed) =>
         failed.Health.Reason != Reason.RestoreFailed ? ""
-        : view.Status.Restoration is not null ? ". The restore will be retried"
+        : view.Status.InPlaceRestore is not null ? ". The restore will be retried"
         : ". The restore will be retried; to restore from another source, delete this StoreCluster and apply it with a"
             + " different spec.bootstrap.restore";
 
     /// <summary>Returns a description of the restore source, or <c>null</c> if nothing is being restored.</summary>
     public static string? Source(ClusterView view)
     {
-        if ((view.Status.Restoration is null ? view.Spec.Bootstrap?.Restore : view.Status.Restore) is not { } restore)
+        if (
+            (view.Status.InPlaceRestore is null ? view.Spec.Bootstrap?.Restore : view.Status.Restore) is not { } restore
+        )
             return null;
         if (restore.Snapshot is { } snapshot)
             return $"the snapshot {snapshot.Url?.Split('?')[0] ?? snapshot.Path}";

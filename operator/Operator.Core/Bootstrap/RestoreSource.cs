@@ -62,7 +62,7 @@ public abstract record RestoreSource
     }
 
     /// <summary>
-    /// Returns the restore source of the current epoch. The source recorded in the status takes precedence over
+    /// Returns the restore source of the current incarnation. The source recorded in the status takes precedence over
     /// spec.bootstrap.restore. Returns <c>null</c> if the cluster starts empty.
     /// </summary>
     internal static RestoreSource? Resolve(ClusterView view)

@@ -20,20 +20,20 @@ static class GuardRules
                 "the StoreCluster is being deleted; Kubernetes garbage collects the objects that it owns"
             );
 
-    static Decision.Act? WhilePaused(Diagnosis diagnosis)
+    static Decision.Execute? WhilePaused(Diagnosis diagnosis)
     {
         if (!diagnosis.View.IsBootstrapped)
             return null;
-        Decision.Act? rejected = null;
+        Decision.Execute? rejected = null;
         foreach (var rule in diagnosis.View.Rules.Where(rule => rule.RunsWhilePaused))
         {
             switch (rule.Decide(diagnosis))
             {
-                case Decision.Act act when diagnosis.View.IsRejected(act.Step):
-                    rejected ??= act;
+                case Decision.Execute execute when diagnosis.View.IsRejected(execute.Step):
+                    rejected ??= execute;
                     break;
-                case Decision.Act act:
-                    return act;
+                case Decision.Execute execute:
+                    return execute;
                 case Decision.Halt:
                     return null;
             }
@@ -130,7 +130,7 @@ static class GuardRules
     /// <inheritdoc cref="OrphanedMembers"/>
     public static Decision? Orphans(Diagnosis diagnosis) => Adopt(diagnosis.View, Children(diagnosis.View));
 
-    static Decision.Act? Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
+    static Decision.Execute? Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
         view.NextStep(
             children
                 .Where(child => RetainedData.IsOrphan(view, child) || (view.Owns(child) && !view.Controls(child)))

@@ -28,7 +28,7 @@ static class SuspendRules
         if (view.NextStep(others) is { } scale)
             return scale;
         // A PodDisruptionBudget without pods is never satisfied, and Helm and Flux would wait for it.
-        if (view.Spec.Suspend && DisruptionBudget.Remove(view) is Decision.Act remove)
+        if (view.Spec.Suspend && DisruptionBudget.Remove(view) is Decision.Execute remove)
             return remove;
         return view.Spec.Suspend ? new Decision.Halt(Reason.Suspended, Describe(diagnosis)) : null;
     }

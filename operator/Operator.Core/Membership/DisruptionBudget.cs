@@ -40,6 +40,6 @@ public static class DisruptionBudget
             : ChildObject.Ensure(Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets);
     }
 
-    internal static Decision.Act? Remove(ClusterView view) =>
+    internal static Decision.Execute? Remove(ClusterView view) =>
         ChildObject.Remove(view.Budgets, Names.DisruptionBudget(view.Name));
 }

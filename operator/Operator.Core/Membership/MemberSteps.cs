@@ -9,7 +9,7 @@ public abstract record MemberChange(string Description) : Step(Description);
 
 public sealed record AddLearner(MemberName Member, string PeerUrl) : MemberChange($"adding {Member} as a learner");
 
-public sealed record Promote(MemberName Member, ulong Id) : MemberChange($"promoting {Member}");
+public sealed record PromoteLearner(MemberName Member, ulong Id) : MemberChange($"promoting {Member}");
 
 public sealed record MoveLeader(MemberName From, MemberName To, ulong ToId)
     : MemberChange($"transferring leadership from {From} to {To}");

@@ -54,7 +54,7 @@ static class MembershipRules
     /// is skipped if Kubernetes keeps rejecting it, so that a lost member can still be replaced. The only consequence
     /// is that the unmarked PVC is retained.
     /// </summary>
-    static Decision.Act? MarkClaim(ClusterView view, MemberHealth leaving, string removed)
+    static Decision.Execute? MarkClaim(ClusterView view, MemberHealth leaving, string removed)
     {
         if (leaving.Claim is not { Metadata.DeletionTimestamp: null } claim)
             return null;
@@ -160,7 +160,7 @@ static class MembershipRules
                     joining.Health.Message.Length > 0 ? joining.Health.Message : $"waiting for {joining.Name} to join"
                 );
         return IsCaughtUp(diagnosis, joining)
-            ? new Promote(joining.Name, joining.Listed.Id)
+            ? new PromoteLearner(joining.Name, joining.Listed.Id)
             : new Decision.Halt(MembershipReasons.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
     }
 

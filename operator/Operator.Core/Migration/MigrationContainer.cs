@@ -28,7 +28,7 @@ public static class MigrationContainer
         // After a StoreRestore, the cluster bootstraps from a backup instead of migrating from etcd.
         if (
             member.Mode.Kind != BootstrapKind.Seed
-            || pod.Cluster is not { Status: null or { Restoration: null }, Spec.Bootstrap.Etcd: { } etcd } cluster
+            || pod.Cluster is not { Status: null or { InPlaceRestore: null }, Spec.Bootstrap.Etcd: { } etcd } cluster
         )
             return;
         var container = pod.NewContainer(ContainerNames.Migrate, "migrate");

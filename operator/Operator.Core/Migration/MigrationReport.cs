@@ -18,7 +18,7 @@ static class MigrationReport
     public static ConditionValue? Evaluate(ClusterView view)
     {
         if (
-            view is not { Spec.Bootstrap.Etcd: { } etcd, Status.Restoration: null }
+            view is not { Spec.Bootstrap.Etcd: { } etcd, Status.InPlaceRestore: null }
             || view.Observed<MigrationProgress>() is not { } copy
         )
             return null;

@@ -9,7 +9,7 @@ static class MigrationRules
     /// <summary>Restarts the pod if its source has changed, or updates its switchover annotation.</summary>
     /// <param name="desired">The pod template that the current spec renders.</param>
     /// <returns>The step to execute, or <c>null</c> if the pod is up to date.</returns>
-    public static Decision.Act? Reconcile(ClusterView view, MemberHealth seed, k8s.Models.V1PodSpec desired)
+    public static Decision.Execute? Reconcile(ClusterView view, MemberHealth seed, k8s.Models.V1PodSpec desired)
     {
         if (
             seed is not { Pod: { Metadata.DeletionTimestamp: null } pod }

@@ -43,7 +43,7 @@ static class ChildObject
         && !Drift.HasDrifted(live);
 
     /// <summary>Returns the step that applies the object, or <c>null</c> if the live object is up to date.</summary>
-    public static Decision.Act? Ensure<T>(T rendered, IReadOnlyList<T> live)
+    public static Decision.Execute? Ensure<T>(T rendered, IReadOnlyList<T> live)
         where T : IKubernetesObject<V1ObjectMeta>
     {
         var existing = live.FirstOrDefault(item => item.Metadata.Name == rendered.Metadata.Name);
@@ -51,7 +51,7 @@ static class ChildObject
     }
 
     /// <summary>Returns the step that deletes the named object, or <c>null</c> if it does not exist.</summary>
-    public static Decision.Act? Remove(IEnumerable<IKubernetesObject<V1ObjectMeta>> live, string name) =>
+    public static Decision.Execute? Remove(IEnumerable<IKubernetesObject<V1ObjectMeta>> live, string name) =>
         live.FirstOrDefault(item => item.Name() == name && item.Metadata.DeletionTimestamp is null) is { } obsolete
             ? new Step.Delete(obsolete)
             : null;

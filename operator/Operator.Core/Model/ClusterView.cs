@@ -129,7 +129,7 @@ public sealed record ClusterView
     public StoreClusterSpec Spec => Cluster.Spec;
     public StoreClusterStatus Status => Cluster.Status ?? Empty;
     public bool IsBootstrapped => Status.BootstrappedAt is not null;
-    public int Epoch => Status.Epoch ?? 1;
+    public int Incarnation => Status.Incarnation ?? 1;
 
     /// <summary>The specs of the members' current pods, and of the pods that their StatefulSets would create.</summary>
     public IEnumerable<V1PodSpec?> MemberPodSpecs =>
@@ -140,7 +140,7 @@ public sealed record ClusterView
     /// <c>null</c>.
     /// </summary>
     public bool IsRetired(MemberName? name) =>
-        name is { Number: var number } && number <= Status.Restoration?.RetiredThrough;
+        name is { Number: var number } && number <= Status.InPlaceRestore?.RetiredThrough;
 
     static readonly StoreClusterStatus Empty = new();
 
@@ -162,16 +162,16 @@ public sealed record ClusterView
     /// Returns the first step that has not been rejected, so that one unwritable object does not block writes to other
     /// objects. If all steps were rejected, one of them is returned anyway. Returns <c>null</c> if there are no steps.
     /// </summary>
-    internal Decision.Act? NextStep(IEnumerable<Step> steps)
+    internal Decision.Execute? NextStep(IEnumerable<Step> steps)
     {
-        Decision.Act? rejected = null;
+        Decision.Execute? rejected = null;
         DateTime TriedAt(Step step) => RejectedSteps[step.Identity()].At;
         foreach (var step in steps)
         {
             if (!IsRejected(step))
-                return new Decision.Act(step);
+                return new Decision.Execute(step);
             if (rejected is null || TriedAt(step) < TriedAt(rejected.Next!))
-                rejected = new Decision.Act(rejected?.Step ?? step) { Next = step };
+                rejected = new Decision.Execute(rejected?.Step ?? step) { Next = step };
         }
 
         return rejected;

@@ -57,11 +57,11 @@ static class DataSafety
     /// started are also kept, because a user may have created them from a snapshot to inspect the old data.
     /// </summary>
     public static bool IsDiscarded(ClusterView view, V1PersistentVolumeClaim claim) =>
-        view is { IsBootstrapped: true, Status.Restoration: { Retired: { } retired } restoration }
+        view is { IsBootstrapped: true, Status.InPlaceRestore: { Retired: { } retired } inPlaceRestore }
         && MemberName.FromClaimName(view.Name, claim.Metadata.Name) is { } member
         && retired.Contains(member.ToString())
         && VolumeIdentity.Of(claim) is var mark
         && mark?.Token != view.Status.ClusterToken
         && mark is not { Removed: RetentionPolicySpec.Retain or VolumeIdentity.Repaired }
-        && !(claim.Metadata.CreationTimestamp > restoration.StartedAt);
+        && !(claim.Metadata.CreationTimestamp > inPlaceRestore.StartedAt);
 }

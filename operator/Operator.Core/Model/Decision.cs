@@ -7,7 +7,7 @@ public abstract record Decision
 {
     Decision() { }
 
-    public sealed record Act(Step Step) : Decision
+    public sealed record Execute(Step Step) : Decision
     {
         /// <summary>
         /// The rejected step to retry next, which is the step with the oldest last attempt. The value is <c>null</c> if

@@ -51,10 +51,10 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         );
 
     /// <summary>
-    /// Returns the members of the current epoch. A member is included if it has a StatefulSet, is in the member list,
-    /// or is the subject of the current operation. While the member list is unreadable, the last known members are also
-    /// included. A last known member is skipped if its PVC is marked as removed, because the status may predate the
-    /// removal.
+    /// Returns the members of the current incarnation. A member is included if it has a StatefulSet, is in the member
+    /// list, or is the subject of the current operation. While the member list is unreadable, the last known members
+    /// are also included. A last known member is skipped if its PVC is marked as removed, because the status may
+    /// predate the removal.
     /// </summary>
     static IEnumerable<MemberName> Names(ClusterView view)
     {

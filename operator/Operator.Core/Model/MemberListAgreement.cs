@@ -25,7 +25,7 @@ static class MemberListAgreement
         {
             var decision = rule(diagnosis);
             return
-                decision is Decision.Act { Step: not Step.FinishOperation }
+                decision is Decision.Execute { Step: not Step.FinishOperation }
                 && Disagreement(diagnosis) is { } disagreement
                 ? new Decision.Halt(Reason.MembersDisagree, disagreement)
                 : decision;

@@ -124,10 +124,10 @@ public static class Annotations
     public const string ClusterToken = "storecluster.io/cluster-token";
 
     /// <summary>
-    /// The StatefulSet and PVC annotation that contains the epoch of the cluster token. It is absent in the first
-    /// epoch.
+    /// The StatefulSet and PVC annotation that contains the incarnation of the cluster token. It is absent in the first
+    /// incarnation.
     /// </summary>
-    public const string Epoch = "storecluster.io/epoch";
+    public const string Incarnation = "storecluster.io/incarnation";
 
     /// <summary>
     /// The PVC and Secret annotation that lists the keys inherited from spec.inheritedMetadata. Label keys have the

@@ -40,19 +40,19 @@ public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> 
                 );
             switch (rule.Decide(diagnosis))
             {
-                case Decision.Act act
+                case Decision.Execute execute
                     when !rule.Blocks(view)
-                        && view.RejectedSteps.GetValueOrDefault(act.Step.Identity()) is { } rejected:
+                        && view.RejectedSteps.GetValueOrDefault(execute.Step.Identity()) is { } rejected:
                     Block(rejected.Reason, rejected.Message);
-                    var next = act.Next ?? act.Step;
+                    var next = execute.Next ?? execute.Step;
                     if (view.RejectedSteps[next.Identity()].IsDue(view.ObservedAt))
                         retry ??= next;
                     break;
-                case Decision.Act act when DataSafety.Check(diagnosis, act.Step) is { } violation:
+                case Decision.Execute execute when DataSafety.Check(diagnosis, execute.Step) is { } violation:
                     Block(Reason.DataProtected, violation);
                     break;
-                case Decision.Act act:
-                    return new Plan(act.Step, rule.Name, blocked) { IsBlocking = rule.Blocks(view) };
+                case Decision.Execute execute:
+                    return new Plan(execute.Step, rule.Name, blocked) { IsBlocking = rule.Blocks(view) };
                 case Decision.Halt halt:
                     Block(halt.Reason, halt.Message);
                     return new Plan(null, rule.Name, blocked) { Retry = retry };

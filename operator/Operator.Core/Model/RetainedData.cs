@@ -58,7 +58,7 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
                     IsManuallyAnnotated = same.Any(claim => claim.Uid == same.Key),
                 })
                 .OrderByDescending(left => left.IsBootstrapped)
-                .ThenByDescending(left => left.Mark.Epoch)
+                .ThenByDescending(left => left.Mark.Incarnation)
                 .ThenBy(left => left.Mark.Token, StringComparer.Ordinal),
         ];
 
@@ -69,15 +69,15 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
     public static string? TokenOf(ClusterView view) =>
         IdentityFromStatefulSets(view)?.Token ?? (FindAll(view) is [var last, ..] ? last.Mark.Token : null);
 
-    public static (string Token, int? Epoch)? IdentityFromStatefulSets(ClusterView view) =>
+    public static (string Token, int? Incarnation)? IdentityFromStatefulSets(ClusterView view) =>
         view
             .StatefulSets.Where(set =>
                 !view.HasOtherOwner(set) && MemberName.Parse(view.Name, set.Metadata.Name) is not null
             )
             .Where(set => set.GetAnnotation(Annotations.ClusterToken) is not null)
-            .MaxBy(set => VolumeIdentity.EpochOf(set) ?? 1)
+            .MaxBy(set => VolumeIdentity.IncarnationOf(set) ?? 1)
             is { } latest
-            ? (latest.GetAnnotation(Annotations.ClusterToken), VolumeIdentity.EpochOf(latest))
+            ? (latest.GetAnnotation(Annotations.ClusterToken), VolumeIdentity.IncarnationOf(latest))
             : null;
 
     /// <summary>
@@ -87,7 +87,7 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
     /// </summary>
     /// <remarks>
     /// After a StoreRestore, most objects keep the previous token until they are rewritten, and the PVCs still record
-    /// that token. A StatefulSet with the previous token belongs to a member of the previous epoch.
+    /// that token. A StatefulSet with the previous token belongs to a member of the previous incarnation.
     /// If a cluster lost its status before it had a volume, its token is unknown. Objects other than StatefulSets
     /// and Secrets are therefore adopted with any token: a user who can create a Service can also modify the operator's
     /// Services. A Secret requires a matching token, because a user who forged one would know the key that it contains.

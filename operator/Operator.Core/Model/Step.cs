@@ -17,7 +17,7 @@ public abstract record Step(string Description)
     protected internal string Description { get; } = Description;
 
     [return: NotNullIfNotNull(nameof(step))]
-    public static implicit operator Decision.Act?(Step? step) => step is null ? null : new(step);
+    public static implicit operator Decision.Execute?(Step? step) => step is null ? null : new(step);
 
     /// <summary>
     /// Returns a key that distinguishes this step from all other steps of its cluster, including steps that write

@@ -9,9 +9,9 @@ namespace Operator.Core.Model;
 /// The annotations that tie a PVC to its cluster, so that the data can be found after the StoreCluster is deleted.
 /// </summary>
 /// <param name="Token">The token of the cluster that the data belongs to.</param>
-/// <param name="Epoch">
-/// The cluster's epoch. A cluster that is bootstrapped while older data exists gets a higher epoch than that data. The
-/// highest epoch therefore identifies the most recently active cluster.
+/// <param name="Incarnation">
+/// The cluster's incarnation. A cluster that is bootstrapped while older data exists gets a higher incarnation than
+/// that data. The highest incarnation therefore identifies the most recently active cluster.
 /// </param>
 /// <param name="ClusterId">The cluster ID, or <c>null</c> until the cluster is bootstrapped.</param>
 /// <param name="Bootstrap">Identifies the bootstrap source, or <c>null</c> if the cluster started empty.</param>
@@ -20,7 +20,13 @@ namespace Operator.Core.Model;
 /// other members still have its data, and this value determines what happens to the volume: Delete, Retain,
 /// <see cref="Leaving"/> or <see cref="Repaired"/>.
 /// </param>
-public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, string? Bootstrap, string? Removed)
+public sealed record VolumeIdentity(
+    string Token,
+    int Incarnation,
+    string? ClusterId,
+    string? Bootstrap,
+    string? Removed
+)
 {
     /// <summary>
     /// Marks the PVC of a member that is being removed. The mark is set just before the member is removed from the
@@ -46,7 +52,13 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
 
     /// <summary>Returns the identity of the data that this cluster's members write.</summary>
     public static VolumeIdentity Of(StoreCluster cluster, string token) =>
-        new(token, cluster.Status?.Epoch ?? 1, cluster.Status?.ClusterId, cluster.Status?.Bootstrap, Removed: null);
+        new(
+            token,
+            cluster.Status?.Incarnation ?? 1,
+            cluster.Status?.ClusterId,
+            cluster.Status?.Bootstrap,
+            Removed: null
+        );
 
     /// <summary>
     /// Reads the identity of a PVC. Returns <c>null</c> if the PVC lacks the annotations, for example because a user
@@ -56,21 +68,21 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
         claim.GetAnnotation(Annotations.ClusterToken) is { } token
             ? new VolumeIdentity(
                 token,
-                EpochOf(claim) ?? 1,
+                IncarnationOf(claim) ?? 1,
                 claim.GetAnnotation(Annotations.ClusterId),
                 claim.GetAnnotation(Annotations.Bootstrap),
                 claim.GetAnnotation(Annotations.Removed)
             )
             : null;
 
-    internal static int? EpochOf(IKubernetesObject<V1ObjectMeta> item) =>
+    internal static int? IncarnationOf(IKubernetesObject<V1ObjectMeta> item) =>
         int.TryParse(
-            item.GetAnnotation(Annotations.Epoch),
+            item.GetAnnotation(Annotations.Incarnation),
             NumberStyles.None,
             CultureInfo.InvariantCulture,
-            out var epoch
+            out var incarnation
         )
-            ? epoch
+            ? incarnation
             : null;
 
     public bool Matches(V1PersistentVolumeClaim claim) => Of(claim) == this;
@@ -80,7 +92,7 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
         new Dictionary<string, string?>
         {
             [Annotations.ClusterToken] = Token,
-            [Annotations.Epoch] = Epoch > 1 ? Epoch.ToString(CultureInfo.InvariantCulture) : null,
+            [Annotations.Incarnation] = Incarnation > 1 ? Incarnation.ToString(CultureInfo.InvariantCulture) : null,
             [Annotations.ClusterId] = ClusterId,
             [Annotations.Bootstrap] = Bootstrap,
             [Annotations.Removed] = Removed,

@@ -30,8 +30,8 @@ static class RepairRules
     {
         var view = diagnosis.View;
         if (
-            view.Restore.Approved is not { Status: { Member: { } name, EpochAfter: { } next } approved } restore
-            || next != view.Epoch + 1
+            view.Restore.Approved is not { Status: { Member: { } name, IncarnationAfter: { } next } approved } restore
+            || next != view.Incarnation + 1
             || approved.ClusterUid != view.Cluster.Metadata.Uid
             || !view.IsBootstrapped
             // If the lost members have returned, the StoreRestore reports that no repair was needed.
@@ -144,7 +144,7 @@ static class RepairRules
             );
     }
 
-    static Decision.Act? ApplyMode(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+    static Decision.Execute? ApplyMode(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
         member.StatefulSet is null
         || BootstrapMode.FromAnnotations(member.StatefulSet) != mode
         || Drift.HasDrifted(member.StatefulSet)
@@ -182,7 +182,7 @@ static class RepairRules
     /// Marks the volumes of the lost members as removed, so that they cannot be reused as member volumes. Returns
     /// <c>null</c> once all are marked.
     /// </summary>
-    static Decision.Act? MarkLost(ClusterView view, RepairStatus repair)
+    static Decision.Execute? MarkLost(ClusterView view, RepairStatus repair)
     {
         var mark = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!) with
         {

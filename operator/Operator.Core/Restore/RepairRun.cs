@@ -56,7 +56,7 @@ static class RepairRun
             Confirmation = RestoreRun.ConfirmationFor(cluster),
             ClusterUid = cluster.Metadata.Uid,
             ClusterId = cluster.Status!.ClusterId,
-            EpochAfter = (cluster.Status.Epoch ?? 1) + 1,
+            IncarnationAfter = (cluster.Status.Incarnation ?? 1) + 1,
             CurrentRevision = Survivor(cluster, member)?.Revision,
         };
         return isConfirmed
@@ -105,7 +105,7 @@ static class RepairRun
         var seen = cluster.Status!;
         if (seen.Repair?.Uid != restore.Metadata.Uid)
         {
-            if ((seen.Epoch ?? 1) >= status.EpochAfter)
+            if ((seen.Incarnation ?? 1) >= status.IncarnationAfter)
                 return RestoreRun.Fail(status, "another StoreRestore ran first, so this one made no changes", now);
             return IsTrue(seen, ConditionTypes.Available)
                 ? RestoreRun.Fail(

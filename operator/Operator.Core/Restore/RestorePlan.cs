@@ -55,7 +55,7 @@ static class RestorePlan
         if (cluster.Metadata.DeletionTimestamp is not null)
             return $"StoreCluster {spec.Cluster} is being deleted; to create a cluster from a backup, use"
                 + $" spec.bootstrap.restore";
-        if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.Restoration is null))
+        if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.InPlaceRestore is null))
             return $"StoreCluster {spec.Cluster} has not bootstrapped yet";
         if (!cluster.IsPrimary)
             return $"StoreCluster {spec.Cluster} is not the primary, and a restore would make it a second one;"
@@ -91,7 +91,7 @@ static class RestorePlan
         var cluster = context.Cluster!;
         // Several clusters, even from different tenants, may share a backup target. The backup set ID therefore
         // defaults to this cluster's ID.
-        var own = spec.BackupSetId ?? cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId;
+        var own = spec.BackupSetId ?? cluster.Status!.ClusterId ?? cluster.Status.InPlaceRestore?.FormerClusterId;
         if (spec is not { BackupRef: null, From: null })
             return RestoreSource.Resolve(
                 spec.From is null ? requested : requested with { BackupSetId = own },
@@ -192,7 +192,7 @@ static class RestorePlan
                 : $"no recovery point exists for {Format(time)}; the nearest are {Format(before.Until)} and"
                     + $" {Format(after)}. Create a new StoreRestore with one of these times";
         }
-        var formerIdHint = status.Restoration?.FormerClusterId is { } former
+        var formerIdHint = status.InPlaceRestore?.FormerClusterId is { } former
             ? $"; before its last restore, the cluster had ID {former}, so create a new StoreRestore with that"
                 + $" backupSetID"
             : "";

@@ -8,15 +8,16 @@ namespace Operator.Core.Restore;
 
 /// <summary>
 /// Restores a running cluster from a backup. The current members are retired, and new members are bootstrapped as the
-/// next epoch of the cluster.
+/// next incarnation of the cluster.
 /// </summary>
 /// <remarks>
 /// 1. A StoreRestore has been confirmed and its safety backup is complete. The UID of the StoreRestore is recorded in
-///    the status as the new cluster token. The status also records the new epoch, the restore source, and the revision
+///    the status as the new cluster token. The status also records the new incarnation, the restore source, and the
+/// revision
 ///    that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to the new
-///    epoch. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as a quota
+///    incarnation. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as a quota
 ///    rejects that PVC, the old members keep serving.
-/// 2. The StatefulSets of all members with numbers up to <see cref="RestorationStatus.RetiredThrough"/> are deleted,
+/// 2. The StatefulSets of all members with numbers up to <see cref="InPlaceRestoreStatus.RetiredThrough"/> are deleted,
 ///    and the operator waits for their pods to terminate. This ensures that no client can write to the old cluster once
 ///    the new cluster is running behind the same Services.
 /// 3. The bootstrap rule creates the seed member as usual, with a new member number and the restore init container. The
@@ -37,11 +38,13 @@ static class RestoreRules
     public static Decision? Begin(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Restore.Approved is not { Status: { EpochAfter: { } next, Source: { } source } approved } restore)
+        if (
+            view.Restore.Approved is not { Status: { IncarnationAfter: { } next, Source: { } source } approved } restore
+        )
             return null;
-        // Epoch numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier confirmation
-        // from applying to the recreated cluster.
-        if (next == view.Epoch + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
+        // Incarnation numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier
+        // confirmation from applying to the recreated cluster.
+        if (next == view.Incarnation + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
         {
             // The old volumes must be kept until the restored cluster is serving. A PVC that is marked for deletion
             // would be removed as soon as its pod stops.
@@ -64,14 +67,17 @@ static class RestoreRules
             )
                 return new Decision.Decline(Reason.VolumeDeleting, risk);
             return view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity
-                ? new BeginRestoration(source, CreateStatus(view, restore, approved))
+                ? new BeginInPlaceRestore(source, CreateStatus(view, restore, approved))
                 : new DryRunVolume(NextVolume(view));
         }
 
-        // Resume a restore whose status was lost. The cluster token and the epoch have already been recovered from the
-        // StatefulSet of the new seed member.
-        return next == view.Epoch && view.Status.Restoration is null && view.Status.ClusterToken == restore.Metadata.Uid
-            ? new ResumeRestoration(source, RecoverStatus(view, restore, approved))
+        // Resume a restore whose status was lost. The cluster token and the incarnation have already been recovered
+        // from the StatefulSet of the new seed member.
+        return
+            next == view.Incarnation
+            && view.Status.InPlaceRestore is null
+            && view.Status.ClusterToken == restore.Metadata.Uid
+            ? new ResumeInPlaceRestore(source, RecoverStatus(view, restore, approved))
             : null;
     }
 
@@ -85,11 +91,13 @@ static class RestoreRules
         return claim;
     }
 
-    /// <summary>Deletes the StatefulSets of the previous epoch, and then waits for their pods to terminate.</summary>
+    /// <summary>
+    /// Deletes the StatefulSets of the previous incarnation, and then waits for their pods to terminate.
+    /// </summary>
     public static Decision? Retire(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Status.Restoration is null)
+        if (view.Status.InPlaceRestore is null)
             return null;
         var former =
             from set in view.StatefulSets
@@ -103,20 +111,20 @@ static class RestoreRules
         var left = view.Pods.FirstOrDefault(pod =>
             view.IsRetired(MemberName.FromPodName(view.Name, pod.Metadata.Name))
         );
-        return left is null ? null : PodRemoval.Await(view, left, qualifier: " of the previous epoch");
+        return left is null ? null : PodRemoval.Await(view, left, qualifier: " of the previous incarnation");
     }
 
     /// <summary>
-    /// Records that the volumes of the previous epoch are retained permanently. A later change of the policy to Delete
-    /// applies only to members that leave afterward.
+    /// Records that the volumes of the previous incarnation are retained permanently. A later change of the policy to
+    /// Delete applies only to members that leave afterward.
     /// </summary>
     public static Decision? RetainVolumes(Diagnosis diagnosis) =>
-        diagnosis.View is { IsBootstrapped: true, Status.Restoration.Retired.Count: > 0 } view
+        diagnosis.View is { IsBootstrapped: true, Status.InPlaceRestore.Retired.Count: > 0 } view
         && view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete
             ? new RetainRetiredVolumes()
             : null;
 
-    /// <summary>Deletes the volumes of the previous epoch once they are no longer needed as a fallback.</summary>
+    /// <summary>Deletes the volumes of the previous incarnation once they are no longer needed as a fallback.</summary>
     public static Decision? Volumes(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
@@ -131,9 +139,9 @@ static class RestoreRules
         return view.NextStep(left);
     }
 
-    static RestorationStatus CreateStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
+    static InPlaceRestoreStatus CreateStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
-        var former = view.Status.Restoration;
+        var former = view.Status.InPlaceRestore;
         // Volumes that were retained before the restore are not cleaned up. A member that is being removed is included
         // explicitly, because its volume may be its only remaining object.
         IEnumerable<string> leaving = view.Status.Operation is { Kind: Operations.Remove } removal
@@ -145,15 +153,15 @@ static class RestoreRules
             .Concat(view.Membership?.Members.Select(member => member.Name?.ToString()).OfType<string>() ?? [])
             .Concat(leaving)
             .Concat(PendingVolumeDeletions(view));
-        return new RestorationStatus
+        return new InPlaceRestoreStatus
         {
             Name = restore.Metadata.Name,
             Uid = restore.Metadata.Uid,
             FormerClusterId = approved.ClusterId,
             AboveRevision = HighestRevision(view, approved),
             RetiredThrough = MemberNumbers.Next(view).Number - 1,
-            // If the current epoch never bootstrapped, the volumes of the preceding epoch have not been cleaned up yet,
-            // so they stay in the list.
+            // If the current incarnation never bootstrapped, the volumes of the preceding incarnation have not been
+            // cleaned up yet, so they stay in the list.
             Retired =
             [
                 .. (view.IsBootstrapped ? [] : former?.Retired ?? [])
@@ -177,14 +185,14 @@ static class RestoreRules
 
     /// <summary>
     /// Reconstructs the restore status after it was lost. The seed member is the lowest-numbered member that has the
-    /// current cluster token. All members with lower numbers belong to previous epochs.
+    /// current cluster token. All members with lower numbers belong to previous incarnations.
     /// </summary>
     /// <remarks>
     /// PVCs are checked in addition to StatefulSets, because a recreated StoreCluster adopts its PVCs before it creates
     /// any StatefulSet. Only the volumes of the cluster that is being replaced are retired. Other volumes from previous
-    /// epochs may have been retained intentionally.
+    /// incarnations may have been retained intentionally.
     /// </remarks>
-    static RestorationStatus RecoverStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
+    static InPlaceRestoreStatus RecoverStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
         var seed = view.StatefulSets.Where(set =>
                 view.Owns(set) && set.GetAnnotation(Annotations.ClusterToken) == view.Status.ClusterToken
@@ -196,7 +204,7 @@ static class RestoreRules
             )
             .Min()
             ?? MemberNumbers.Next(view).Number;
-        return new RestorationStatus
+        return new InPlaceRestoreStatus
         {
             Name = restore.Metadata.Name,
             Uid = restore.Metadata.Uid,
@@ -228,6 +236,6 @@ static class RestoreRules
             Median.Of(view.Reports.Values.Where(report => !report.Learner).Select(report => report.Revision)),
             view.Status.Backup?.RecoverableRevision ?? 0,
             approved.CurrentRevision ?? 0,
-            view.Status.Restoration is { } former ? former.AboveRevision + RestoreContainer.RevisionBump : 0,
+            view.Status.InPlaceRestore is { } former ? former.AboveRevision + RestoreContainer.RevisionBump : 0,
         }.Max();
 }

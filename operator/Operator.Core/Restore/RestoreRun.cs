@@ -34,8 +34,8 @@ public sealed record RestoreContext(
 /// 3. The phase changes to Restoring, which triggers the StoreCluster's planner (see <see cref="RestoreRules"/>). The
 ///    planner makes all changes and records them in the status of the StoreCluster.
 /// 4. From then on, this class only tracks the progress until the cluster is ready.
-/// The confirmation value includes the epoch that the restore replaces. The first change to the cluster increments the
-/// epoch, so a confirmation cannot be reused.
+/// The confirmation value includes the incarnation that the restore replaces. The first change to the cluster
+/// increments the incarnation, so a confirmation cannot be reused.
 /// </remarks>
 /// <param name="RequestFrom">
 /// The member whose agent should receive the safety backup request now, or <c>null</c> if no request is needed.
@@ -80,15 +80,16 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             : null;
     }
 
-    /// <summary>Returns the value of spec.confirm that is valid during the cluster's current epoch.</summary>
-    public static string ConfirmationFor(StoreCluster cluster) => $"{cluster.Metadata.Name}@epoch={EpochOf(cluster)}";
+    /// <summary>Returns the value of spec.confirm that is valid during the cluster's current incarnation.</summary>
+    public static string ConfirmationFor(StoreCluster cluster) =>
+        $"{cluster.Metadata.Name}@incarnation={IncarnationOf(cluster)}";
 
-    static int EpochOf(StoreCluster cluster) => cluster.Status?.Epoch ?? 1;
+    static int IncarnationOf(StoreCluster cluster) => cluster.Status?.Incarnation ?? 1;
 
     /// <summary>
     /// Returns whether the StoreCluster that the user confirmed has been replaced by another StoreCluster with the same
-    /// name. The epoch cannot show this, because both clusters may be at the same epoch. Until the first reconcile has
-    /// recorded the cluster's UID, the creation times are compared instead.
+    /// name. The incarnation cannot show this, because both clusters may be at the same incarnation. Until the first
+    /// reconcile has recorded the cluster's UID, the creation times are compared instead.
     /// </summary>
     static bool IsForReplacedCluster(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster) =>
         restore.Spec.Confirm is not null
@@ -120,14 +121,14 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             status.PlannedAt is not { } at
             || now - at >= ReplanInterval
             || status.Source != source
-            || status.EpochAfter != EpochOf(cluster) + 1;
+            || status.IncarnationAfter != IncarnationOf(cluster) + 1;
         var planned = status with
         {
             Source = source,
             Confirmation = ConfirmationFor(cluster),
             ClusterUid = cluster.Metadata.Uid,
-            ClusterId = cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId,
-            EpochAfter = EpochOf(cluster) + 1,
+            ClusterId = cluster.Status!.ClusterId ?? cluster.Status.InPlaceRestore?.FormerClusterId,
+            IncarnationAfter = IncarnationOf(cluster) + 1,
             CurrentRevision = fresh ? RevisionOf(context) : status.CurrentRevision,
             PlannedAt =
                 fresh && (status.Source != source || RevisionOf(context) != status.CurrentRevision)
@@ -167,8 +168,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     }
 
     /// <summary>
-    /// Returns whether the restore needs a safety backup. A cluster whose current epoch has not bootstrapped has no
-    /// data to back up.
+    /// Returns whether the restore needs a safety backup. A cluster whose current incarnation has not bootstrapped has
+    /// no data to back up.
     /// </summary>
     static bool NeedsSafetyBackup(StoreRestoreSpec spec, StoreCluster cluster) =>
         spec.SafetyBackup != StoreRestoreSpec.None
@@ -272,13 +273,13 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     {
         var seen = cluster.Status!;
         var ready = Conditions.Find(seen.Conditions, ConditionTypes.Ready);
-        if (seen.Restoration?.Uid != restore.Metadata.Uid)
+        if (seen.InPlaceRestore?.Uid != restore.Metadata.Uid)
         {
-            return EpochOf(cluster) >= status.EpochAfter && seen.Restoration is { } other
+            return IncarnationOf(cluster) >= status.IncarnationAfter && seen.InPlaceRestore is { } other
                 ? Fail(
                     status,
-                    $"epoch {status.EpochAfter} of StoreCluster {restore.Spec.Cluster} was started by StoreRestore"
-                        + $" {other.Name}, so this one made no changes; create a new StoreRestore",
+                    $"incarnation {status.IncarnationAfter} of StoreCluster {restore.Spec.Cluster} was started"
+                        + $" by StoreRestore {other.Name}, so this one made no changes; create a new StoreRestore",
                     now
                 )
                 : status with
@@ -302,7 +303,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
                 Phase = StoreRestoreStatus.Succeeded,
                 Message =
                     $"StoreCluster {restore.Spec.Cluster} was restored to {RestorePlan.Describe(status.Source!)} as"
-                    + $" epoch {status.EpochAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}",
+                    + $" incarnation {status.IncarnationAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}",
                 CompletedAt = now,
             }
             : status with
@@ -340,7 +341,9 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         if (Reasons.FromCondition(ready) == Reason.RestoreFailed)
             return $"{ready!.Message}. To restore a different state, delete this StoreRestore and create a new"
                 + $" one{SafetyBackupNote(status)}{FallbackAdvice(cluster)}";
-        return RestorePlan.CheckNotStopped(cluster) ?? ready?.Message ?? "stopping the members of the previous epoch";
+        return RestorePlan.CheckNotStopped(cluster)
+            ?? ready?.Message
+            ?? "stopping the members of the previous incarnation";
     }
 
     /// <summary>
@@ -349,7 +352,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     /// </summary>
     static string FallbackAdvice(StoreCluster cluster)
     {
-        if (cluster.Status!.Restoration!.Retired is not { Count: > 0 } retired)
+        if (cluster.Status!.InPlaceRestore!.Retired is not { Count: > 0 } retired)
             return "";
         var keep = cluster.Spec.DeletesData ? "set spec.storage.retentionPolicy.whenDeleted to Retain, then " : "";
         return $". To return to the previous data, {keep}delete StoreCluster {cluster.Metadata.Name} and apply it"

@@ -4,19 +4,21 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Retires the current epoch of the cluster and records the next epoch, which has no members yet.</summary>
-public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Restoration)
+/// <summary>
+/// Retires the current incarnation of the cluster and records the next incarnation, which has no members yet.
+/// </summary>
+public sealed record BeginInPlaceRestore(RestoreSpec Source, InPlaceRestoreStatus InPlaceRestore)
     : Step.Journal("restoring from a backup")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
             // The UID is suitable as a cluster token, because Kubernetes generates UIDs randomly and never reuses them.
-            ClusterToken = Restoration.Uid,
-            Epoch = (status.Epoch ?? 1) + 1,
+            ClusterToken = InPlaceRestore.Uid,
+            Incarnation = (status.Incarnation ?? 1) + 1,
             Restore = Source,
-            Restoration = Restoration,
-            MemberHighWater = Restoration.RetiredThrough,
+            InPlaceRestore = InPlaceRestore,
+            MemberHighWater = InPlaceRestore.RetiredThrough,
             ClusterId = null,
             BootstrappedAt = null,
             Operation = null,
@@ -25,7 +27,7 @@ public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Rest
                 status.RemovedMembers,
                 status.Members?.Select(member => member.Name) ?? [],
                 RestoreReasons.Restored,
-                $"StoreRestore {Restoration.Name} restored the cluster from a backup",
+                $"StoreRestore {InPlaceRestore.Name} restored the cluster from a backup",
                 now
             ),
             Backup = null,
@@ -34,27 +36,27 @@ public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Rest
         };
 }
 
-/// <summary>Rewrites the journal entries of <see cref="BeginRestoration"/> after the status was lost.</summary>
-public sealed record ResumeRestoration(RestoreSpec Source, RestorationStatus Restoration)
+/// <summary>Rewrites the journal entries of <see cref="BeginInPlaceRestore"/> after the status was lost.</summary>
+public sealed record ResumeInPlaceRestore(RestoreSpec Source, InPlaceRestoreStatus InPlaceRestore)
     : Step.Journal("restoring from a backup")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
             Restore = Source,
-            Restoration = Restoration,
+            InPlaceRestore = InPlaceRestore,
         };
 }
 
 /// <summary>
-/// Retains the volumes of the previous epoch permanently, even if the retention policy changes later.
+/// Retains the volumes of the previous incarnation permanently, even if the retention policy changes later.
 /// </summary>
 public sealed record RetainRetiredVolumes() : Step.Journal("retaining the volumes from before the StoreRestore")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
-            Restoration = status.Restoration! with { Retired = null },
+            InPlaceRestore = status.InPlaceRestore! with { Retired = null },
         };
 }
 
@@ -66,7 +68,7 @@ public sealed record BeginRepair(RepairStatus Repair) : Step.Journal("rebuilding
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
-            Epoch = (status.Epoch ?? 1) + 1,
+            Incarnation = (status.Incarnation ?? 1) + 1,
             Repair = Repair,
             Operation = null,
         };

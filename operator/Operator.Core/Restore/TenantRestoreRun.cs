@@ -78,7 +78,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
 
     /// <summary>Returns the value of spec.confirm that is valid until the tenant's next operation starts.</summary>
     static string ConfirmationFor(StoreRestore restore, TenantRecord tenant) =>
-        $"{restore.Spec.TenantRef!.Name}@epoch={tenant.Id}.{tenant.Operation?.Id ?? 0}";
+        $"{restore.Spec.TenantRef!.Name}@incarnation={tenant.Id}.{tenant.Operation?.Id ?? 0}";
 
     static TenantRestoreRun Plan(
         StoreRestore restore,

@@ -20,7 +20,7 @@ static class QuotaGrowth
         diagnosis.Operation is null
         && diagnosis.Members.Any(member => member.Outdated)
         && EffectiveSpec.DependsOnVolumeSize(diagnosis.View)
-        && VolumeSizes.Resize(diagnosis) is Decision.Act larger
+        && VolumeSizes.Resize(diagnosis) is Decision.Execute larger
             ? larger
             : null;
 

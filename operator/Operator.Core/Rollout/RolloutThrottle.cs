@@ -48,7 +48,7 @@ public static class RolloutThrottle
     /// <c>null</c> otherwise. This step does not wait for a rollout slot. It also does not wait for the failing member,
     /// which would never become ready.
     /// </summary>
-    internal static Decision.Act? ReplaceFailedImage(Diagnosis diagnosis)
+    internal static Decision.Execute? ReplaceFailedImage(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         return

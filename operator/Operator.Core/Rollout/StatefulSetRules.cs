@@ -16,8 +16,8 @@ static class StatefulSetRules
         diagnosis.View.NextStep(
             diagnosis
                 .Members.Select(member => Reconcile(diagnosis, member))
-                .OfType<Decision.Act>()
-                .Select(act => act.Step)
+                .OfType<Decision.Execute>()
+                .Select(execute => execute.Step)
         );
 
     /// <summary>

@@ -93,7 +93,7 @@ static class VolumeRules
     /// 2. orders-2 loses its disk and is removed. Its PVC is retained until the replacement member is ready.
     /// 3. orders-4 cannot get a volume, so the cluster would stay at two members until a user intervened.
     /// </remarks>
-    public static Decision.Act? FreeCapacity(Diagnosis diagnosis, MemberHealth joining) =>
+    public static Decision.Execute? FreeCapacity(Diagnosis diagnosis, MemberHealth joining) =>
         CannotGetVolume(diagnosis.View, joining)
         && diagnosis.View.ObservedAt - joining.StatefulSet?.Metadata.CreationTimestamp >= PodHealth.StuckAfter
         && DeleteRemovedClaims(diagnosis.View) is { } left
@@ -116,7 +116,7 @@ static class VolumeRules
             && removed.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged)
         );
 
-    static Decision.Act? DeleteRemovedClaims(ClusterView view)
+    static Decision.Execute? DeleteRemovedClaims(ClusterView view)
     {
         if (view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete)
             return null;

@@ -24,11 +24,11 @@ static class VolumeSizes
     public static Func<Diagnosis, Decision?> ExpandWhileBlocked(Func<Diagnosis, Decision?> rule) =>
         diagnosis =>
         {
-            bool IsRejected(Decision.Act act) => diagnosis.View.IsRejected(act.Step);
+            bool IsRejected(Decision.Execute execute) => diagnosis.View.IsRejected(execute.Step);
             var decision = rule(diagnosis);
             return
-                (decision is Decision.Halt || (decision is Decision.Act act && IsRejected(act)))
-                && Resize(diagnosis) is Decision.Act larger
+                (decision is Decision.Halt || (decision is Decision.Execute execute && IsRejected(execute)))
+                && Resize(diagnosis) is Decision.Execute larger
                 && !IsRejected(larger)
                 ? larger
                 : decision;
@@ -39,13 +39,13 @@ static class VolumeSizes
 
     public static Decision? Resize(Diagnosis diagnosis)
     {
-        var act = diagnosis.View.Spec.Storage.Size.ToResourceQuantity().ToDecimal();
+        var desired = diagnosis.View.Spec.Storage.Size.ToResourceQuantity().ToDecimal();
         var claims = diagnosis
             .Members.Select(member => member.Claim)
             .OfType<V1PersistentVolumeClaim>()
             .Where(claim => claim.Metadata.DeletionTimestamp is null)
             .ToList();
-        Decision.Act? ResizeAll(Func<V1PersistentVolumeClaim, bool> isWrong) =>
+        Decision.Execute? ResizeAll(Func<V1PersistentVolumeClaim, bool> isWrong) =>
             diagnosis.View.NextStep(
                 claims
                     .Where(isWrong)
@@ -56,11 +56,13 @@ static class VolumeSizes
         // Kubernetes accepts a reduced request only if the new request still exceeds the PVC's capacity. Requests that
         // do not meet this condition are left unchanged.
         if (
-            ResizeAll(claim => Requested(claim) < act || (Requested(claim) > act && Capacity(claim) < act)) is
+            ResizeAll(claim =>
+                Requested(claim) < desired || (Requested(claim) > desired && Capacity(claim) < desired)
+            ) is
             { } resize
         )
             return resize;
-        return claims.FirstOrDefault(claim => Capacity(claim) < act) is { } growing
+        return claims.FirstOrDefault(claim => Capacity(claim) < desired) is { } growing
             ? new Decision.Decline(
                 Reason.VolumeResizing,
                 $"PVC {growing.Metadata.Name} is being expanded from {growing.Status.Capacity["storage"]} to"
@@ -102,18 +104,18 @@ static class VolumeSizes
     /// </summary>
     public static Quantity SizeForNewMember(ClusterView view)
     {
-        var act = view.Spec.Storage;
+        var storage = view.Spec.Storage;
         bool HasOutdatedClass(V1PersistentVolumeClaim claim) =>
-            act.StorageClassName is { } name
+            storage.StorageClassName is { } name
             && VolumeRules.UsesOtherClass(
                 name,
                 view.StatefulSets.FirstOrDefault(set => $"data-{set.Metadata.Name}-0" == claim.Metadata.Name),
                 claim
             );
         var smallest = view.Claims.Where(claim => ContainsData(view, claim) && !HasOutdatedClass(claim)).Min(Used);
-        return smallest is { } bytes && bytes > act.Size.ToResourceQuantity().ToDecimal()
+        return smallest is { } bytes && bytes > storage.Size.ToResourceQuantity().ToDecimal()
             ? new Quantity(bytes % Mebibyte == 0 ? $"{bytes / Mebibyte:0}Mi" : $"{bytes}")
-            : act.Size;
+            : storage.Size;
     }
 
     const int Mebibyte = 1 << 20;

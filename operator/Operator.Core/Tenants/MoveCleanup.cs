@@ -26,7 +26,7 @@ static class MoveCleanup
         if (host.Tenant.Metadata.DeletionTimestamp is null && host.IsAllowed == true)
         {
             if (move.PhaseStartedAt is null && TenantObjects.EnsureService(host) is null)
-                return new MoveStep.Record(
+                return new MoveStep.WriteStatus(
                     move.Target,
                     move with
                     {
@@ -86,33 +86,35 @@ static class MoveCleanup
                 Phase: TenantPhase.Active or TenantPhase.Restoring or TenantPhase.Importing
             };
 
-    /// <summary>Removes the peer's copy, user and CA. Returns <c>null</c> if nothing is left to remove.</summary>
-    /// <param name="isObsolete">Whether the peer's tenant is the move's copy. Any other tenant is left alone.</param>
-    static MovePlan? Remove(TenantView peer, bool isObsolete)
+    /// <summary>
+    /// Removes the tenant's copy, user and CA from the other cluster. Returns <c>null</c> if nothing is left to remove.
+    /// </summary>
+    /// <param name="isObsolete">Whether the stored tenant is the move's copy. Any other tenant is kept.</param>
+    static MovePlan? Remove(TenantView other, bool isObsolete)
     {
-        if (peer.Stored is { IsManaged: true, Phase: TenantPhase.Deleting })
-            return Removing(peer);
-        if (peer.Stored is { IsManaged: true } && isObsolete)
-            return new MoveStep.AtPeer(new TenantStep.DeleteData());
-        if (peer.Stored is not null)
+        if (other.Stored is { IsManaged: true, Phase: TenantPhase.Deleting })
+            return Removing(other);
+        if (other.Stored is { IsManaged: true } && isObsolete)
+            return new MoveStep.InOtherCluster(new TenantStep.DeleteData());
+        if (other.Stored is not null)
             return null;
-        if (peer.HasUnassignedUser)
-            return new MoveStep.AtPeer(new TenantStep.DeleteUser(peer.User));
-        return peer.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(peer, ca)
-            ? new MovePlan(new MoveStep.AtPeer(new TenantStep.Delete(ca)))
+        if (other.HasUnassignedUser)
+            return new MoveStep.InOtherCluster(new TenantStep.DeleteUser(other.User));
+        return other.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(other, ca)
+            ? new MovePlan(new MoveStep.InOtherCluster(new TenantStep.Delete(ca)))
             : null;
     }
 
-    static ConditionValue Removing(TenantView peer) =>
-        MovePolicy.Waiting($"deleting the tenant's copy in StoreCluster {peer.ClusterRef}");
+    static ConditionValue Removing(TenantView other) =>
+        MovePolicy.Waiting($"deleting the tenant's copy in StoreCluster {other.ClusterRef}");
 
-    static MoveStep.Record Completed(TenantView host, TenantMoveStatus move) =>
+    static MoveStep.WriteStatus Completed(TenantView host, TenantMoveStatus move) =>
         MovePlanner.End(host, "MoveCompleted", $"the tenant has moved to StoreCluster {move.Target}");
 
-    static MoveStep.Record Abandon(TenantView host, TenantView peer) =>
+    static MoveStep.WriteStatus Abandon(TenantView host, TenantView other) =>
         MovePlanner.End(
             host,
-            MoveStep.Record.Abandoned,
-            $"StoreCluster {host.ClusterRef} has lost the tenant, so its copy in {peer.ClusterRef} is retained"
+            MoveStep.WriteStatus.Abandoned,
+            $"StoreCluster {host.ClusterRef} has lost the tenant, so its copy in {other.ClusterRef} is retained"
         );
 }

@@ -18,7 +18,7 @@ static class MovePlanner
     static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     public static MovePlan Decide(TenantView view) =>
-        (view.Tenant.Status?.Move, view.Peer) switch
+        (view.Tenant.Status?.Move, view.OtherClusterView) switch
         {
             (null, null) => new(),
             (null, { } target) => Start(view, target),
@@ -28,7 +28,7 @@ static class MovePlanner
             ({ } move, { } target) => Advance(view, target, move),
         };
 
-    public static MoveStep.Record End(TenantView view, string? reason, string message) =>
+    public static MoveStep.WriteStatus End(TenantView view, string? reason, string message) =>
         new(view.ClusterRef, Move: null, reason, message);
 
     static MovePlan Start(TenantView source, TenantView target)
@@ -37,7 +37,7 @@ static class MovePlanner
             return new();
         if (source is { IsObserved: true, Stored: null })
             return MovePlan.Urgent(
-                new MoveStep.Record(target.ClusterRef, null, null, "changing the cluster of a tenant without data")
+                new MoveStep.WriteStatus(target.ClusterRef, null, null, "changing the cluster of a tenant without data")
             );
         var move = new TenantMoveStatus
         {
@@ -59,7 +59,7 @@ static class MovePlanner
         if (!source.Tenant.HasFinalizer(StoreTenant.Finalizer))
             return new TenantStep.SetFinalizer(true);
         var message = $"moving the tenant from StoreCluster {move.Source} to {move.Target}";
-        return new MoveStep.Record(move.Source, move, "MoveStarted", message);
+        return new MoveStep.WriteStatus(move.Source, move, "MoveStarted", message);
     }
 
     static MovePlan Advance(TenantView source, TenantView target, TenantMoveStatus move)
@@ -70,7 +70,7 @@ static class MovePlanner
         {
             var canceling = Enter(Canceling, source, move) with { Progress = null };
             var message = $"canceling the move to StoreCluster {move.Target}, because {cause}";
-            return MovePlan.Urgent(new MoveStep.Record(move.Source, canceling, "MoveCanceling", message));
+            return MovePlan.Urgent(new MoveStep.WriteStatus(move.Source, canceling, "MoveCanceling", message));
         }
 
         if ((MovePolicy.CheckClusters(source, target) ?? MovePolicy.CheckVacant(target)) is { } unmet)
@@ -103,7 +103,7 @@ static class MovePlanner
             Operation = (long?)target.Stored!.Operation?.Id,
             PreviousAttempt = (long)link.Attempt,
         };
-        return new MoveStep.Record(move.Source, switching, null, "preparing the switchover");
+        return new MoveStep.WriteStatus(move.Source, switching, null, "preparing the switchover");
     }
 
     static MovePlan Switch(TenantView source, LinkState link, TenantMoveStatus move)
@@ -112,7 +112,7 @@ static class MovePlanner
             return SwitchingProgress(move);
         return (long)link.Attempt == move.PreviousAttempt
             ? new MoveStep.SwitchOver()
-            : new MoveStep.Record(move.Source, Enter(Copying, source, move), null, FailureOf(link));
+            : new MoveStep.WriteStatus(move.Source, Enter(Copying, source, move), null, FailureOf(link));
     }
 
     /// <summary>
@@ -139,10 +139,10 @@ static class MovePlanner
         && target.IsObserved
         && !(target.Stored is { Phase: TenantPhase.Receiving } copy && copy.IsCopyOf(move));
 
-    static MoveStep.AtPeer? CopyCA(TenantView source, TenantView target) =>
-        TenantCA.Copy(source, target) is { } write ? new MoveStep.AtPeer(write) : null;
+    static MoveStep.InOtherCluster? CopyCA(TenantView source, TenantView target) =>
+        TenantCA.Copy(source, target) is { } write ? new MoveStep.InOtherCluster(write) : null;
 
-    static MoveStep.Record Commit(TenantMoveStatus move) =>
+    static MoveStep.WriteStatus Commit(TenantMoveStatus move) =>
         new(
             move.Target,
             move with

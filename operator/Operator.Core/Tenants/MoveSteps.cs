@@ -3,30 +3,30 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tenants;
 
-/// <summary>A step of a tenant's move. The peer is the cluster of the move that does not serve the tenant.</summary>
+/// <summary>A step of a tenant's move. The other cluster is the one that does not serve the tenant.</summary>
 public abstract record MoveStep(string Description) : TenantStep(Description)
 {
     /// <summary>Writes status.clusterRef and status.move.</summary>
     /// <param name="Event">The reason of the event that reports the change, or <c>null</c> for no event.</param>
-    public sealed record Record(TenantClusterReference Host, TenantMoveStatus? Move, string? Event, string Message)
+    public sealed record WriteStatus(TenantClusterReference Host, TenantMoveStatus? Move, string? Event, string Message)
         : MoveStep(Message)
     {
         /// <summary>The only event that is a warning.</summary>
         public const string Abandoned = "MoveAbandoned";
     }
 
-    /// <summary>Makes the peer replicate the tenant, or gives its link the current URLs and credentials.</summary>
+    /// <summary>Makes the target replicate the tenant, or gives its link the current URLs and credentials.</summary>
     public sealed record Follow() : MoveStep("connecting the target to the source");
 
     public sealed record SwitchOver() : MoveStep("requesting the switchover");
 
-    /// <param name="Force">Whether the peer gives up on lifting the source's fence.</param>
+    /// <param name="Force">Whether the target gives up on lifting the source's fence.</param>
     public sealed record Cancel(bool Force) : MoveStep("stopping the replication");
 
     public sealed record Unfence() : MoveStep("resuming the tenant at the source");
 
-    /// <summary>Runs a step in the peer's store or namespace.</summary>
-    public sealed record AtPeer(TenantStep Step) : MoveStep($"{Step} in the other cluster");
+    /// <summary>Runs a step in the other cluster's store or namespace.</summary>
+    public sealed record InOtherCluster(TenantStep Step) : MoveStep($"{Step} in the other cluster");
 }
 
 /// <summary>The next step of a move, the reason why it waits, or neither if the tenant is not moving.</summary>

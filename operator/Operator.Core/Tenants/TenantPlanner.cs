@@ -22,7 +22,7 @@ public static class TenantPlanner
         var hasFinalizer = tenant.HasFinalizer(StoreTenant.Finalizer);
         var deletesData = tenant.Spec.DeletionPolicy == StoreTenantSpec.Delete;
         var move = tenant.Status?.Move;
-        if (hasFinalizer && !deletesData && tenant.PeerCluster is null)
+        if (hasFinalizer && !deletesData && tenant.OtherCluster is null)
             return new TenantStep.SetFinalizer(false);
         if (tenant.Metadata.DeletionTimestamp is not null)
             return move is null
@@ -41,7 +41,7 @@ public static class TenantPlanner
         if (deletesData && !hasFinalizer)
             return new TenantStep.SetFinalizer(true);
         if (tenant.Status?.ClusterRef is null)
-            return new MoveStep.Record(view.ClusterRef, Move: null, Event: null, "recording the tenant's cluster");
+            return new MoveStep.WriteStatus(view.ClusterRef, Move: null, Event: null, "recording the tenant's cluster");
         // The target of a move has checked the current limits, and would replicate a change without another check.
         var isFrozen = excess is not null || move?.Phase == TenantMoveStatus.SwitchingOver;
         if (Provision(view, isFrozen ? view.Stored?.Limits ?? requested : requested) is { } step)

@@ -40,7 +40,7 @@ public static class TenantReport
         return status with
         {
             ObservedGeneration = generation,
-            Move = before.Move is { } journal ? WithProgress(journal, view.Peer?.Link, now) : null,
+            Move = before.Move is { } journal ? WithProgress(journal, view.OtherClusterView?.Link, now) : null,
             Conditions = [.. conditions.OfType<V1Condition>()],
         };
     }

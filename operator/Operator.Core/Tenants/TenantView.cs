@@ -15,13 +15,19 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     /// <summary>The cluster that this view describes.</summary>
     public TenantClusterReference ClusterRef { get; init; } = Tenant.HostCluster;
 
-    /// <summary>The tenant as seen in <see cref="StoreTenant.PeerCluster"/>, without its Service and Secrets.</summary>
-    public TenantView? Peer { get; init; }
+    /// <summary>
+    /// The tenant as seen in <see cref="StoreTenant.OtherCluster"/>, without its Service and Secrets.
+    /// </summary>
+    public TenantView? OtherClusterView { get; init; }
 
-    /// <summary>The link through which a peer receives the tenant, or <c>null</c> if it has none.</summary>
+    /// <summary>
+    /// The link through which the target of a move receives the tenant, or <c>null</c> if it has none.
+    /// </summary>
     public LinkState? Link { get; init; }
 
-    /// <summary>Whether a peer still has the StoreTenant's user after the tenant has been deleted there.</summary>
+    /// <summary>
+    /// Whether the other cluster still has the StoreTenant's user after the tenant has been deleted there.
+    /// </summary>
     public bool HasUnassignedUser { get; init; }
 
     /// <summary>Whether a StoreRestore of the tenant is in progress. It is observed only for a move.</summary>

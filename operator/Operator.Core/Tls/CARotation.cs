@@ -21,7 +21,7 @@ static class CARotation
     /// Starts a CA rotation that is due, or resumes a rotation that is in progress but missing from the status. Returns
     /// <c>null</c> if neither case applies.
     /// </summary>
-    public static Decision.Act? Begin(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
+    public static Decision.Execute? Begin(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
         var view = diagnosis.View;
         if (view.Status.Rotation(side) is not null)
@@ -70,7 +70,7 @@ static class CARotation
         if (view.Status.Rotation(side) is not { } rotation)
             return null;
         var secret = view.Secret(SecretNames.CA(view.Name, side))!;
-        Decision.Act Write(CertificateAuthority changed) =>
+        Decision.Execute Write(CertificateAuthority changed) =>
             new Step.Apply(changed.Secret(view.Cluster, side, secret.Metadata.ResourceVersion));
 
         Decision Enter(string phase) =>

@@ -16,7 +16,7 @@ static class CertificateDelivery
     /// Returns the step that triggers a pod sync, or <c>null</c> if no member is outdated or the sync was already
     /// triggered.
     /// </summary>
-    public static Decision.Act? TriggerSync(Diagnosis diagnosis) =>
+    public static Decision.Execute? TriggerSync(Diagnosis diagnosis) =>
         diagnosis.View.NextStep(diagnosis.Members.Select(member => Refresh(diagnosis.View, member)).OfType<Step>());
 
     static RefreshPod? Refresh(ClusterView view, MemberHealth member) =>

@@ -24,7 +24,7 @@ static class CertificateRules
         if (view.Tls.SecretsError is { } error)
             return new Decision.Halt(TlsReasons.SecretsUnreadable, $"cannot read the certificates: {error}");
         Decision? waiting = null;
-        Decision.Act? rejected = null;
+        Decision.Execute? rejected = null;
         foreach (var side in TlsSides.All)
         {
             var decision = view.Spec.Issuer(side) switch
@@ -33,9 +33,9 @@ static class CertificateRules
                 { CertManager: not null } when ManagedCertificates.Next(diagnosis, side) is { } next => next,
                 _ => Await(diagnosis, side),
             };
-            if (decision is Decision.Act act && view.IsRejected(act.Step))
-                rejected ??= act;
-            else if (decision is Decision.Act or Decision.Halt)
+            if (decision is Decision.Execute execute && view.IsRejected(execute.Step))
+                rejected ??= execute;
+            else if (decision is Decision.Execute or Decision.Halt)
                 return decision;
             else
                 waiting ??= decision;
@@ -64,7 +64,7 @@ static class CertificateRules
     /// certificate instead. <see cref="CARotation"/> then replaces that CA gradually, because no client or member would
     /// trust a new CA that appeared without a rotation.
     /// </summary>
-    static Decision.Act CreateOrRecoverCA(Diagnosis diagnosis, TlsSide side, V1Secret? unreadable)
+    static Decision.Execute CreateOrRecoverCA(Diagnosis diagnosis, TlsSide side, V1Secret? unreadable)
     {
         var view = diagnosis.View;
         var leaves = DesiredCertificate
@@ -89,7 +89,7 @@ static class CertificateRules
     /// Returns the step that updates a certificate Secret, or <c>null</c> if every certificate and trust bundle is up
     /// to date.
     /// </summary>
-    static Decision.Act? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
+    static Decision.Execute? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
         var all = DesiredCertificate.IssuedByOperator(diagnosis, side);
         return diagnosis.View.NextStep(all.Select(desired => Issue(diagnosis, side, ca, desired)).OfType<Step>());

@@ -61,8 +61,10 @@ public static class MemberStatefulSet
             [Annotations.InitialCluster] = mode.InitialCluster,
             [Annotations.ClusterToken] = clusterToken,
         };
-        if (cluster.Status?.Epoch is { } epoch)
-            annotations[Annotations.Epoch] = epoch.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        if (cluster.Status?.Incarnation is { } incarnation)
+            annotations[Annotations.Incarnation] = incarnation.ToString(
+                System.Globalization.CultureInfo.InvariantCulture
+            );
         return ChildObject.Complete(
             cluster,
             new V1StatefulSet

@@ -105,7 +105,11 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
             spec: {clusterRef: {name: {{Name}} }, time: "{{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}"}
             """
         );
-        Assert.Contains($"{Name}@epoch=1", await WaitForPhaseAsync("AwaitingConfirmation"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"{Name}@incarnation=1",
+            await WaitForPhaseAsync("AwaitingConfirmation"),
+            StringComparison.Ordinal
+        );
         await RestoreSteps.ConfirmAsync(RestoreName, Name);
         return Stopwatch.StartNew();
     }

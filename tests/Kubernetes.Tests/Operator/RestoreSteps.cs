@@ -32,6 +32,6 @@ static class RestoreSteps
             name,
             "--type=merge",
             "-p",
-            $$"""{"spec": {"confirm": "{{cluster}}@epoch=1"} }"""
+            $$"""{"spec": {"confirm": "{{cluster}}@incarnation=1"} }"""
         );
 }

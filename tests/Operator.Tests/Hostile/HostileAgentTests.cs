@@ -180,7 +180,7 @@ public sealed class HostileAgentTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = "orders" },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.Store.Backups.Stuck = true;

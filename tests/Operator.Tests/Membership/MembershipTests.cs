@@ -69,7 +69,7 @@ public sealed class MembershipTests
 
     [Fact]
     public void A_learner_that_has_caught_up_is_promoted() =>
-        Assert.Equal(new Promote(Orders(2), 2), Joining().Member(2, Learner()).Plan().Step);
+        Assert.Equal(new PromoteLearner(Orders(2), 2), Joining().Member(2, Learner()).Plan().Step);
 
     [Fact]
     public void Promoting_the_learner_finishes_the_operation() =>

@@ -57,7 +57,7 @@ public sealed class InvariantTests
             var diagnosis = Planner.Diagnose(View(testCase));
             var step = Planner.Decide(diagnosis).Step;
             // Membership changes require a member list that was read from the store.
-            if (step is AddLearner or Promote or RemoveMember or MoveLeader)
+            if (step is AddLearner or PromoteLearner or RemoveMember or MoveLeader)
                 Assert.NotNull(diagnosis.View.Membership);
             switch (step)
             {
@@ -67,7 +67,7 @@ public sealed class InvariantTests
                 case AddLearner:
                     AssertAddition(diagnosis);
                     break;
-                case Promote promote:
+                case PromoteLearner promote:
                     AssertPromotion(diagnosis, promote);
                     break;
                 case Step.DeletePod delete:
@@ -132,16 +132,16 @@ public sealed class InvariantTests
         });
 
     /// <summary>
-    /// Checks that epochs do not overlap and that a restore destroys nothing before it succeeds. As long as members of
-    /// the previous epoch exist, in any state, the operator creates no object of the new epoch. It also retains the
-    /// volumes of those members and sends them no requests.
+    /// Checks that incarnations do not overlap and that a restore destroys nothing before it succeeds. As long as
+    /// members of the previous incarnation exist, in any state, the operator creates no object of the new incarnation.
+    /// It also retains the volumes of those members and sends them no requests.
     /// </summary>
     [Fact]
-    public void A_new_epoch_starts_only_after_the_previous_members_stop_and_retains_their_volumes() =>
+    public void A_new_incarnation_starts_only_after_the_previous_members_stop_and_retains_their_volumes() =>
         ForEachCase(testCase =>
         {
             var view = View(testCase);
-            var restoration = new RestorationStatus
+            var inPlaceRestore = new InPlaceRestoreStatus
             {
                 Name = "back",
                 Uid = "uid-9",
@@ -151,15 +151,15 @@ public sealed class InvariantTests
             var status = view.Status with
             {
                 ClusterToken = "uid-9",
-                Epoch = 2,
-                Restoration = restoration,
+                Incarnation = 2,
+                InPlaceRestore = inPlaceRestore,
                 Restore = new RestoreSpec(),
                 ClusterId = null,
                 BootstrappedAt = null,
                 Operation = null,
             };
             var cluster = view.Cluster with { Status = status };
-            // The operator does not query members of a previous epoch.
+            // The operator does not query members of a previous incarnation.
             var step = Planner
                 .Decide(
                     Planner.Diagnose(
@@ -181,7 +181,7 @@ public sealed class InvariantTests
         });
 
     /// <summary>
-    /// Returns a copy of the Secret with the given cluster token. Certificates are reused in a new epoch, and the
+    /// Returns a copy of the Secret with the given cluster token. Certificates are reused in a new incarnation, and the
     /// operator first updates the token on their Secrets.
     /// </summary>
     static V1Secret WithToken(V1Secret secret, string token)
@@ -217,7 +217,7 @@ public sealed class InvariantTests
     }
 
     /// <summary>Checks that a learner is promoted only after it has caught up.</summary>
-    static void AssertPromotion(Diagnosis diagnosis, Promote step) =>
+    static void AssertPromotion(Diagnosis diagnosis, PromoteLearner step) =>
         Assert.True(
             diagnosis.Find(step.Member.ToString())!.Report!.AppliedIndex + 1000 >= diagnosis.Leader!.Report!.RaftIndex
         );

@@ -239,13 +239,13 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         var plan = new
         {
             phase = "AwaitingConfirmation",
-            confirmation = "orders@epoch=3",
-            message = "set spec.confirm to other@epoch=9",
+            confirmation = "orders@incarnation=3",
+            message = "set spec.confirm to other@incarnation=9",
         };
         await SetStatusAsync(plan, "storerestores", await UntilCreatedAsync("storerestores"));
         Assert.Equal(yes ? 0 : 1, (await restore).ExitCode);
         Assert.Equal(
-            yes ? ["7 orders@epoch=3"] : [],
+            yes ? ["7 orders@incarnation=3"] : [],
             (await ListAsync("storerestores")).Select(item =>
                 $"{item!["spec"]!["revision"]} {item["spec"]!["confirm"]}"
             )
@@ -273,11 +273,14 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             cancellationToken: Cancellation
         );
         var restore = plugin.RunAsync("restore-tenant shop --revision 7 --wait=false --yes");
-        var plan = new { phase = "AwaitingConfirmation", confirmation = "shop@epoch=3.0" };
+        var plan = new { phase = "AwaitingConfirmation", confirmation = "shop@incarnation=3.0" };
         await SetStatusAsync(plan, "storerestores", await UntilCreatedAsync("storerestores"));
         Assert.Equal(0, (await restore).ExitCode);
         var spec = Assert.Single(await ListAsync("storerestores"))!["spec"]!;
-        Assert.Equal("shop 7 shop@epoch=3.0", $"{spec["tenantRef"]!["name"]} {spec["revision"]} {spec["confirm"]}");
+        Assert.Equal(
+            "shop 7 shop@incarnation=3.0",
+            $"{spec["tenantRef"]!["name"]} {spec["revision"]} {spec["confirm"]}"
+        );
     }
 
     [Fact]

@@ -10,7 +10,7 @@ namespace Operator.Tests;
 /// <summary>Tests the status and next action of a StoreRestore.</summary>
 public sealed class RestoreRunTests
 {
-    const string Confirmation = "orders@epoch=1",
+    const string Confirmation = "orders@incarnation=1",
         Old = "20261123T080000Z-00000002",
         New = "20261123T100000Z-00000001";
     static readonly DateTimeOffset Now = new(World.Now);
@@ -118,7 +118,7 @@ public sealed class RestoreRunTests
                     {
                         Status = cluster.Status! with
                         {
-                            Restoration = new RestorationStatus
+                            InPlaceRestore = new InPlaceRestoreStatus
                             {
                                 Name = "first",
                                 Uid = "uid",
@@ -176,8 +176,8 @@ public sealed class RestoreRunTests
 
     [Theory]
     [InlineData(null)]
-    [InlineData("orders@epoch=2")]
-    [InlineData("order@epoch=1")]
+    [InlineData("orders@incarnation=2")]
+    [InlineData("order@incarnation=1")]
     public void A_restore_describes_the_data_loss_and_accepts_only_the_exact_confirmation(string? confirm)
     {
         var run = RestoreRun.Decide(
@@ -196,7 +196,7 @@ public sealed class RestoreRunTests
             (StoreRestoreStatus.AwaitingConfirmation, 2, 90L, "cafe", null),
             (
                 run.Status.Phase,
-                run.Status.EpochAfter,
+                run.Status.IncarnationAfter,
                 run.Status.CurrentRevision,
                 run.Status.ClusterId,
                 run.Status.StartedAt
@@ -291,10 +291,13 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void The_confirmation_of_a_previous_epoch_is_not_accepted()
+    public void The_confirmation_of_a_previous_incarnation_is_not_accepted()
     {
         var cluster = BackedUp();
-        var later = CreateContext() with { Cluster = cluster with { Status = cluster.Status! with { Epoch = 2 } } };
+        var later = CreateContext() with
+        {
+            Cluster = cluster with { Status = cluster.Status! with { Incarnation = 2 } },
+        };
         var run = RestoreRun.Decide(
             Restore(
                 new StoreRestoreSpec
@@ -307,7 +310,11 @@ public sealed class RestoreRunTests
             World.Now
         );
         Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, run.Status.Phase);
-        Assert.Contains("orders@epoch=2 (currently orders@epoch=1)", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "orders@incarnation=2 (currently orders@incarnation=1)",
+            run.Status.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -393,7 +400,7 @@ public sealed class RestoreRunTests
             Status = cluster.Status! with
             {
                 ClusterId = "beef",
-                Restoration = new RestorationStatus { Name = "back", Uid = restore.Metadata.Uid },
+                InPlaceRestore = new InPlaceRestoreStatus { Name = "back", Uid = restore.Metadata.Uid },
                 Conditions =
                 [
                     new V1Condition
@@ -577,20 +584,20 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void A_StoreRestore_fails_without_changes_if_another_one_has_started_its_epoch()
+    public void A_StoreRestore_fails_without_changes_if_another_one_has_started_its_incarnation()
     {
         var run = ReconcileAfterConfirmation(status =>
             status with
             {
-                Epoch = 2,
-                Restoration = new RestorationStatus { Name = "other", Uid = "other" },
+                Incarnation = 2,
+                InPlaceRestore = new InPlaceRestoreStatus { Name = "other", Uid = "other" },
             }
         );
         Assert.Equal(StoreRestoreStatus.Failed, run.Status.Phase);
         Assert.Contains("started by StoreRestore other", run.Status.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The new cluster has the same name and epoch.</summary>
+    /// <summary>The new cluster has the same name and incarnation.</summary>
     [Theory]
     [InlineData(StoreRestoreStatus.Pending)]
     [InlineData(StoreRestoreStatus.TakingSafetyBackup)]

@@ -232,7 +232,7 @@ public sealed class RestoreTests
             {
                 ClusterRef = new() { Name = Scenario.Cluster },
                 SafetyBackup = StoreRestoreSpec.None,
-                Confirm = $"{Scenario.Cluster}@epoch=1",
+                Confirm = $"{Scenario.Cluster}@incarnation=1",
             }
         );
         simulation.RunUntilRestore(name, StoreRestoreStatus.Succeeded);

@@ -10,7 +10,7 @@ namespace Operator.Tests;
 public sealed class TenantRestoreRunTests
 {
     const string Uid = "restore-uid",
-        Confirmation = "shop@epoch=7.0";
+        Confirmation = "shop@incarnation=7.0";
 
     static readonly DateTime Now = new(2026, 11, 28, 12, 0, 0, DateTimeKind.Utc);
 

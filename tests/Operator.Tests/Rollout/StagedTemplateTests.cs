@@ -330,7 +330,7 @@ public sealed class StagedTemplateTests
         Assert.Null(world.Plan().Step);
         Assert.Equal(
             "orders-1",
-            AppliedStatefulSet(world.Status(status => status with { Epoch = 2 }), view =>
+            AppliedStatefulSet(world.Status(status => status with { Incarnation = 2 }), view =>
                 view with
                 {
                     StatefulSets = new World().Bootstrapped(3).View().StatefulSets,

@@ -95,7 +95,7 @@ public sealed class ExecutorTests
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, new WriteLog())), new Uri("http://server/"), null);
         using var queues = new WorkQueues(time);
         using var members = new MemberClient(time, MemberConnection.Open);
-        using var fence = Fence.Open(time, TestContext.Current.CancellationToken);
+        using var guard = LeadershipGuard.Open(time, TestContext.Current.CancellationToken);
         var tokens = new LoginTokens(time);
         var executor = new Executor(
             api,
@@ -105,7 +105,7 @@ public sealed class ExecutorTests
             tokens,
             new TenantHosts(members, tokens, _ => { }),
             new EventRecorder(api, "test", time, NullLogger.Instance),
-            fence
+            guard
         );
         var view = new World().Bootstrapped(1).View();
         return await executor.ExecuteAsync(view, step, TestContext.Current.CancellationToken);

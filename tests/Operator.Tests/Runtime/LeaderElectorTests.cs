@@ -18,10 +18,10 @@ public sealed class LeaderElectorTests
     public async Task A_free_Lease_is_acquired_renewed_and_released()
     {
         using var stop = new CancellationTokenSource();
-        var (running, fence) = await LeadAsync("one", stop.Token);
+        var (running, guard) = await LeadAsync("one", stop.Token);
         for (var second = 0; second < 60; second++)
             await TickAsync();
-        Assert.True(fence.IsHeld);
+        Assert.True(guard.IsHeld);
         await stop.CancelAsync();
         Assert.False(await running);
         Assert.Equal("", server.Lease!.Spec.HolderIdentity);
@@ -40,8 +40,8 @@ public sealed class LeaderElectorTests
             },
         };
         using var stop = new CancellationTokenSource();
-        var (running, fence) = await LeadAsync("one", stop.Token);
-        Assert.True(fence.IsHeld);
+        var (running, guard) = await LeadAsync("one", stop.Token);
+        Assert.True(guard.IsHeld);
         await stop.CancelAsync();
         Assert.False(await running);
     }
@@ -49,18 +49,18 @@ public sealed class LeaderElectorTests
     [Fact]
     public async Task A_leader_that_cannot_renew_its_Lease_stops_before_another_can_take_over()
     {
-        var (running, fence) = await LeadAsync("one", TestContext.Current.CancellationToken);
+        var (running, guard) = await LeadAsync("one", TestContext.Current.CancellationToken);
         server.Down = true;
         var held = 0;
-        while (fence.IsHeld)
+        while (guard.IsHeld)
         {
             await TickAsync();
             held++;
-            Assert.True(held < 15, "the leader still held the fence after the Lease had expired");
+            Assert.True(held < 15, "the leader still held the guard after the Lease had expired");
         }
 
         Assert.True(held > 5, "a single failed renewal must not cause a loss of leadership");
-        Assert.Throws<OperationCanceledException>(fence.Require);
+        Assert.Throws<OperationCanceledException>(guard.Require);
         // Leadership ends exactly at the deadline, but the timer that cancels the workers fires a millisecond later.
         await TickAsync();
         Assert.True(await running);
@@ -69,10 +69,10 @@ public sealed class LeaderElectorTests
     [Fact]
     public async Task A_paused_leader_has_lost_leadership_when_it_resumes()
     {
-        var (running, fence) = await LeadAsync("one", TestContext.Current.CancellationToken);
+        var (running, guard) = await LeadAsync("one", TestContext.Current.CancellationToken);
         server.Down = true;
         time.Advance(TimeSpan.FromMinutes(10));
-        Assert.False(fence.IsHeld);
+        Assert.False(guard.IsHeld);
         Assert.True(await running);
     }
 
@@ -94,9 +94,9 @@ public sealed class LeaderElectorTests
         Assert.Equal(("two", 1), (server.Lease!.Spec.HolderIdentity, server.Lease.Spec.LeaseTransitions));
     }
 
-    async Task<(Task<bool> Running, Fence Fence)> LeadAsync(string identity, CancellationToken stop)
+    async Task<(Task<bool> Running, LeadershipGuard Guard)> LeadAsync(string identity, CancellationToken stop)
     {
-        var leading = new TaskCompletionSource<Fence>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var leading = new TaskCompletionSource<LeadershipGuard>(TaskCreationOptions.RunContinuationsAsynchronously);
         var lease = new LeaderElector(
             server.ApiFor(identity),
             new ObjectKey("system", "operator"),
@@ -105,10 +105,10 @@ public sealed class LeaderElectorTests
             NullLogger.Instance
         );
         var running = lease.RunAsync(
-            async fence =>
+            async guard =>
             {
-                leading.SetResult(fence);
-                await Task.Delay(Timeout.Infinite, fence.Lost).ContinueWith(_ => { }, TaskScheduler.Default);
+                leading.SetResult(guard);
+                await Task.Delay(Timeout.Infinite, guard.Lost).ContinueWith(_ => { }, TaskScheduler.Default);
             },
             stop
         );

@@ -221,7 +221,7 @@ public sealed class MetricsTests : IDisposable
     [Fact]
     public void A_cluster_keeps_its_ID_label_during_a_restore()
     {
-        var restoration = new RestorationStatus
+        var inPlaceRestore = new InPlaceRestoreStatus
         {
             Name = "back",
             Uid = "1",
@@ -230,7 +230,7 @@ public sealed class MetricsTests : IDisposable
         clusters.Upsert(
             new World()
                 .Bootstrapped(1)
-                .Status(status => status with { ClusterId = null, Restoration = restoration })
+                .Status(status => status with { ClusterId = null, InPlaceRestore = inPlaceRestore })
                 .Cluster()
         );
         new ClusterMetrics(clusters, schedules).Export(meter);

@@ -65,7 +65,7 @@ public sealed class ReconcileLoopTests
         var table = new ObjectTable(time);
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, new WriteLog())), new Uri("http://server/"), null);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        using var fence = Fence.Open(time, CancellationToken.None);
+        using var guard = LeadershipGuard.Open(time, CancellationToken.None);
         using var queue = new WorkQueue("test", time);
         store.Upsert(Backup);
         table.Create("storebackups", JsonNode.Parse(KubernetesJson.Serialize(Backup))!.AsObject());
@@ -84,7 +84,7 @@ public sealed class ReconcileLoopTests
             store,
             time,
             new RecordingLogger(),
-            new FailureStatusWriter(api, fence, time)
+            new FailureStatusWriter(api, guard, time)
         ).RunAsync(controller, workers: 1, stop.Token);
         var message = (string?)table.Get("storebackups", Key)!["status"]?["message"];
         if (isReported)

@@ -86,8 +86,8 @@ public sealed class DataRetentionTests
         simulation.ApplyBackedUp(Orders, Scenario.Spec(3));
         simulation.Restore("back", new StoreRestoreSpec { ClusterRef = new() { Name = Orders } });
         simulation.RunUntilRestore("back", StoreRestoreStatus.AwaitingConfirmation);
-        Assert.Equal("orders@epoch=1", simulation.Restore("back").Status!.Confirmation);
-        simulation.Confirm("back", "orders@epoch=1");
+        Assert.Equal("orders@incarnation=1", simulation.Restore("back").Status!.Confirmation);
+        simulation.Confirm("back", "orders@incarnation=1");
         simulation.RunUntil(
             () => simulation.HasMember("orders-6"),
             TimeSpan.FromMinutes(5),
@@ -199,7 +199,7 @@ public sealed class DataRetentionTests
         simulation.ApplyBackedUp(Orders, spec);
         simulation.Restore("back", new StoreRestoreSpec { ClusterRef = new() { Name = Orders } });
         simulation.RunUntilRestore("back", StoreRestoreStatus.AwaitingConfirmation);
-        simulation.Confirm("back", "orders@epoch=1");
+        simulation.Confirm("back", "orders@incarnation=1");
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
         simulation.RunUntilSettled(Orders);
         var pods = Uids(simulation, "pods");
@@ -304,8 +304,8 @@ public sealed class DataRetentionTests
     }
 
     /// <summary>
-    /// The previous epoch has only its volume left, and the new epoch has one member that is waiting for its backup.
-    /// Once that member is deleted, the cluster resumes from the data of the previous epoch.
+    /// The previous incarnation has only its volume left, and the new incarnation has one member that is waiting for
+    /// its backup. Once that member is deleted, the cluster resumes from the data of the previous incarnation.
     /// </summary>
     [Theory]
     [InlineData(false)]
@@ -320,7 +320,7 @@ public sealed class DataRetentionTests
             {
                 ClusterRef = new() { Name = Orders },
                 From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "gone" } },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntil(
@@ -506,7 +506,7 @@ public sealed class DataRetentionTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Orders },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);

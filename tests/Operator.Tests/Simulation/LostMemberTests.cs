@@ -136,7 +136,7 @@ public sealed class LostMemberTests
         Assert.Contains("\"member\":\"Best\"", lost.Message, StringComparison.Ordinal);
         simulation.Repair("repair", Orders, StoreRestoreSpec.Best);
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         simulation.RunUntilSettled(Orders);
         Assert.Equal(["orders-3", "orders-4", "orders-5"], Members(simulation));
         Assert.Single(simulation.Store.Groups);

@@ -35,13 +35,13 @@ public sealed class QuorumLossTests
         simulation.Repair("repair", Orders, member);
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
         Assert.Equal("orders-1", simulation.Restore("repair").Status!.Member);
-        Assert.Equal("orders@epoch=1", simulation.Restore("repair").Status!.Confirmation);
+        Assert.Equal("orders@incarnation=1", simulation.Restore("repair").Status!.Confirmation);
         Assert.Contains(
             $"{survivor.LastWrite:yyyy-MM-ddTHH:mm:ssZ}",
             simulation.Restore("repair").Status!.Message,
             StringComparison.Ordinal
         );
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         var confirmed = simulation.Now;
         simulation.RunUntilRestore("repair", StoreRestoreStatus.Succeeded);
         // The repair does not wait for the grace period of pods on unreachable nodes.
@@ -71,7 +71,7 @@ public sealed class QuorumLossTests
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
         nodes.ForEach(simulation.Kubernetes.PowerOnNode);
         simulation.RunUntilSettled(Orders);
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Contains("no repair is needed", simulation.Restore("repair").Status!.Message, StringComparison.Ordinal);
         Assert.Equal(
@@ -92,7 +92,7 @@ public sealed class QuorumLossTests
         using var simulation = CreateWithQuorumLoss(out var nodes);
         simulation.Repair("repair", Orders, "orders-1");
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         simulation.RunUntil(
             () => simulation.Cluster(Orders).Status!.Repair is not null,
             TimeSpan.FromMinutes(1),
@@ -114,7 +114,7 @@ public sealed class QuorumLossTests
             simulation.Delete("storerestores", "repair");
             simulation.Repair("another", Orders, "orders-2");
             simulation.RunUntilRestore("another", StoreRestoreStatus.AwaitingConfirmation);
-            simulation.Confirm("another", "orders@epoch=2");
+            simulation.Confirm("another", "orders@incarnation=2");
             simulation.RunUntilRestore("another", StoreRestoreStatus.Succeeded);
         }
 
@@ -133,7 +133,7 @@ public sealed class QuorumLossTests
         using var simulation = CreateWithQuorumLoss(out var nodes);
         simulation.Repair("repair", Orders, "orders-1");
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         simulation.RunUntil(
             () => simulation.Cluster(Orders).Status!.Repair is not null,
             TimeSpan.FromMinutes(1),
@@ -263,7 +263,7 @@ public sealed class QuorumLossTests
             .Status(status =>
                 status with
                 {
-                    Epoch = 2,
+                    Incarnation = 2,
                     Repair = new RepairStatus
                     {
                         Name = "repair",
@@ -351,7 +351,7 @@ public sealed class QuorumLossTests
             }
         );
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
-        simulation.Confirm("repair", "orders@epoch=1");
+        simulation.Confirm("repair", "orders@incarnation=1");
         simulation.RunUntilRestore("repair", StoreRestoreStatus.Succeeded);
         simulation.RunUntilSettled(Orders);
         Assert.Equal("s3://backups", simulation.Store.Groups[^1].RestoredFrom);
@@ -371,7 +371,7 @@ public sealed class QuorumLossTests
             {
                 Phase = StoreRestoreStatus.Restoring,
                 Member = "orders-1",
-                EpochAfter = 2,
+                IncarnationAfter = 2,
                 ClusterUid = "uid-1",
             },
         };

@@ -137,7 +137,7 @@ public sealed class RejectedObjectTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Orders },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntil(

@@ -71,8 +71,8 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
         };
     }
 
-    /// <summary>Checks that members of only one epoch are running.</summary>
-    public void CheckEpochs()
+    /// <summary>Checks that members of only one incarnation are running.</summary>
+    public void CheckIncarnations()
     {
         CheckNewClusters();
         if (simulation.Store.Groups.Count < 2)
@@ -84,7 +84,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
             .ToList();
         if (running.Count > 1)
             Violations.Add(
-                $"members of {running.Count} epochs are running:"
+                $"members of {running.Count} incarnations are running:"
                     + $" {string.Join(" and ", running.Select(names => string.Join(", ", names)))}"
             );
     }
@@ -112,7 +112,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
         }
     }
 
-    static bool IsRestored(JsonObject cluster) => cluster["status"]?["journal"]?["restoration"] is not null;
+    static bool IsRestored(JsonObject cluster) => cluster["status"]?["journal"]?["inPlaceRestore"] is not null;
 
     /// <summary>
     /// Returns a PVC of this StoreCluster that contains another cluster's data, or <c>null</c> if there is no such PVC.
@@ -180,7 +180,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
 
     bool IsReplaced(StoreGroup group) =>
         simulation.Table.Get("storeclusters", Simulation.Key(Scenario.Cluster)) is { } cluster
-        && cluster["status"]?["journal"]?["restoration"] is not null
+        && cluster["status"]?["journal"]?["inPlaceRestore"] is not null
         && (string?)cluster["status"]!["journal"]!["clusterToken"] != group.Token;
 
     /// <summary>Returns the number of running voters whose pods are not about to terminate.</summary>

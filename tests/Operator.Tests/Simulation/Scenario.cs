@@ -447,7 +447,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             simulation.Restore("back", new StoreRestoreSpec { ClusterRef = new() { Name = Cluster } });
             simulation.RunUntilRestore("back", StoreRestoreStatus.AwaitingConfirmation);
-            simulation.Confirm("back", "orders@epoch=1");
+            simulation.Confirm("back", "orders@incarnation=1");
             simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             Assert.Equal([null, "s3://backups"], simulation.Store.Groups.Select(group => group.RestoredFrom));
@@ -466,18 +466,18 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                 simulation.RunUntilBackedUp(Cluster, minutes: 10);
             }
 
-            void CreateRestore(string name, string bucket, int epoch) =>
+            void CreateRestore(string name, string bucket, int incarnation) =>
                 simulation.Restore(
                     name,
                     new StoreRestoreSpec
                     {
                         ClusterRef = new() { Name = Cluster },
                         From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = bucket } },
-                        Confirm = $"orders@epoch={epoch}",
+                        Confirm = $"orders@incarnation={incarnation}",
                     }
                 );
             simulation.Store.Backups.Buckets.Remove("first");
-            CreateRestore("from-first", "first", epoch: 1);
+            CreateRestore("from-first", "first", incarnation: 1);
             simulation.RunUntil(
                 () =>
                     simulation
@@ -487,7 +487,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                 TimeSpan.FromMinutes(3),
                 () => $"{simulation.Restore("from-first").Status}"
             );
-            CreateRestore("from-second", "second", epoch: 2);
+            CreateRestore("from-second", "second", incarnation: 2);
             simulation.RunUntil(
                 () =>
                     simulation
@@ -500,7 +500,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
             simulation.Delete("storerestores", "from-first");
             simulation.RunUntilRestore("from-second", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
-            CreateRestore("again", "second", epoch: 3);
+            CreateRestore("again", "second", incarnation: 3);
             simulation.RunUntilRestore("again", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             Assert.Equal(

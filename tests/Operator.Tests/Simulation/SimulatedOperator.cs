@@ -55,7 +55,7 @@ sealed class SimulatedOperator : IDisposable
     readonly WorkQueues queues;
     readonly Caches caches;
     readonly MemberClient members;
-    readonly Fence fence;
+    readonly LeadershipGuard guard;
     readonly EventRecorder events;
     readonly NamespaceLeaderFilter<StoreCluster> controller;
     readonly FailureStatusWriter failureWriter;
@@ -112,24 +112,24 @@ sealed class SimulatedOperator : IDisposable
         HttpMessageHandler Dial(MemberEndpoint endpoint, Action<string>? onCertificate) =>
             new SimulatedMembers(store, tls, writes, endpoint, onCertificate);
         members = new MemberClient(time, Dial, deadlines: false);
-        fence = Fence.Open(time, CancellationToken.None);
+        guard = LeadershipGuard.Open(time, CancellationToken.None);
         events = new EventRecorder(api, "simulated", time, log);
-        failureWriter = new FailureStatusWriter(api, fence, time);
+        failureWriter = new FailureStatusWriter(api, guard, time);
         var tokens = new LoginTokens(time);
         var hosts = new TenantHosts(members, tokens, cluster =>
         {
             foreach (var tenant in caches.TenantsOf(cluster))
                 Schedule(dueTenants, ObjectKey.Of(tenant), time.GetUtcNow());
         });
-        var statuses = new StatusClient(api, caches, fence);
+        var statuses = new StatusClient(api, caches, guard);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
-        var fullBackups = new FullBackupRequester(api, members, agents, authentication, fence, time);
+        var fullBackups = new FullBackupRequester(api, members, agents, authentication, guard, time);
         backups = new StoreBackupController(statuses, caches, agents, fullBackups, time);
-        schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
+        schedules = new StoreBackupScheduleController(api, caches, guard, events, time);
         var tenantObserver = new StoreTenantObserver(api, caches, hosts, "cluster.local", time);
         tenants = new StoreTenantController(
             tenantObserver,
-            new TenantExecutor(api, caches, hosts, fence),
+            new TenantExecutor(api, caches, hosts, guard),
             statuses,
             caches,
             events,
@@ -140,12 +140,12 @@ sealed class SimulatedOperator : IDisposable
             caches,
             agents,
             fullBackups,
-            new TenantRestorer(tenantObserver, hosts, caches, fence, time),
+            new TenantRestorer(tenantObserver, hosts, caches, guard, time),
             key => Schedule(due, key, time.GetUtcNow()),
             events,
             time
         );
-        var leadership = new NamespaceLeadership(api, caches.Clusters, fence, "store-system/store-operator", time);
+        var leadership = new NamespaceLeadership(api, caches.Clusters, guard, "store-system/store-operator", time);
         var inner = new StoreClusterController(
             new Observer(
                 api,
@@ -161,9 +161,9 @@ sealed class SimulatedOperator : IDisposable
                 neighbors
             ),
             new CacheRefresher(api, caches),
-            new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
+            new Executor(api, caches, members, authentication, tokens, hosts, events, guard),
             new StatusWriter(statuses, events, log),
-            new RevisionWriter(api, caches.Revisions, fence, events),
+            new RevisionWriter(api, caches.Revisions, guard, events),
             tokens,
             events,
             Metrics,
@@ -299,7 +299,7 @@ sealed class SimulatedOperator : IDisposable
     public void Dispose()
     {
         members.Dispose();
-        fence.Dispose();
+        guard.Dispose();
         queues.Dispose();
     }
 

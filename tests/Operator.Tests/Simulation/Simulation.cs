@@ -530,7 +530,7 @@ sealed class Simulation : IDisposable
         Kubernetes.Tick();
         CertManager?.Tick();
         Store.Tick();
-        Safety.CheckEpochs();
+        Safety.CheckIncarnations();
         Tls.Tick();
         for (var number = 0; number < operators.Count; number++)
         {

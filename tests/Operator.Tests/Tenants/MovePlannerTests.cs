@@ -90,9 +90,9 @@ public sealed class MovePlannerTests
     [Fact]
     public void A_complete_copy_is_retained_if_the_other_cluster_has_lost_the_data()
     {
-        Assert.Equal(MoveStep.Record.Abandoned, Recorded(View(Draining, Fenced, Active)).Event);
-        Assert.Equal(MoveStep.Record.Abandoned, Recorded(Gone(View(Draining, Fenced, Promoted))).Event);
-        Assert.Equal(MoveStep.Record.Abandoned, Recorded(View(Canceling, Active, Promoted)).Event);
+        Assert.Equal(MoveStep.WriteStatus.Abandoned, Recorded(View(Draining, Fenced, Active)).Event);
+        Assert.Equal(MoveStep.WriteStatus.Abandoned, Recorded(Gone(View(Draining, Fenced, Promoted))).Event);
+        Assert.Equal(MoveStep.WriteStatus.Abandoned, Recorded(View(Canceling, Active, Promoted)).Event);
     }
 
     [Fact]
@@ -138,10 +138,11 @@ public sealed class MovePlannerTests
         Assert.Equal(phase == Copying, MovePlanner.Decide(view with { HasRestore = true }).Step is null);
     }
 
-    static MoveStep.Record Recorded(TenantView view) => Assert.IsType<MoveStep.Record>(MovePlanner.Decide(view).Step);
+    static MoveStep.WriteStatus Recorded(TenantView view) =>
+        Assert.IsType<MoveStep.WriteStatus>(MovePlanner.Decide(view).Step);
 
     static Func<TenantView, TenantView> InPeer(Func<TenantView, TenantView> change) =>
-        view => view with { Peer = change(view.Peer!) };
+        view => view with { OtherClusterView = change(view.OtherClusterView!) };
 
     static TenantView Gone(TenantView view) => view with { Cluster = null, IsAllowed = null, Stored = null };
 
@@ -184,6 +185,6 @@ public sealed class MovePlannerTests
                 Stored = stored,
             };
         var (old, next) = (At(A, source), At(B, target) with { Link = link });
-        return phase == Draining ? next with { Peer = old } : old with { Peer = next };
+        return phase == Draining ? next with { OtherClusterView = old } : old with { OtherClusterView = next };
     }
 }

@@ -237,7 +237,7 @@ public sealed class TenantMoveTests : IDisposable
     void AssertSettlesIn(string cluster)
     {
         world.RunUntil(() =>
-            world.Tenant is { PeerCluster: null, Status.Conditions: [_], Metadata.Finalizers: null or [] }
+            world.Tenant is { OtherCluster: null, Status.Conditions: [_], Metadata.Finalizers: null or [] }
             && world.Condition(ConditionTypes.Ready)?.Status == "True"
         );
         AssertOnlyCopyIsIn(cluster);

@@ -27,7 +27,7 @@ sealed class RestoreWalk : IWalk
 
     /// <summary>Every confirmation that was given, with the UID of its StoreRestore.</summary>
     readonly HashSet<(string Uid, string Confirmation)> confirmed = [];
-    readonly Dictionary<string, int> replacedEpochs = new(StringComparer.Ordinal);
+    readonly Dictionary<string, int> replacedIncarnations = new(StringComparer.Ordinal);
 
     /// <summary>The UIDs of the StoreRestores that were already confirmed when their cluster was deleted.</summary>
     readonly HashSet<string> orphaned = new(StringComparer.Ordinal);
@@ -220,7 +220,8 @@ sealed class RestoreWalk : IWalk
 
     /// <summary>Returns a confirmation value, which is usually the correct one.</summary>
     string RandomConfirmation() =>
-        $"{Scenario.Cluster}@epoch={(Cluster.Status?.Epoch ?? 1) + (random.Next(4) == 0 ? random.Next(-1, 2) : 0)}";
+        $"{Scenario.Cluster}@incarnation="
+        + $"{(Cluster.Status?.Incarnation ?? 1) + (random.Next(4) == 0 ? random.Next(-1, 2) : 0)}";
 
     void Confirm(StoreRestore restore)
     {
@@ -328,9 +329,11 @@ sealed class RestoreWalk : IWalk
         );
         foreach (var restore in Restores)
             AssertFinishedOrBlocked(restore);
-        foreach (var group in simulation.Store.Groups.Where(group => replacedEpochs.ContainsKey(group.Token)))
+        foreach (var group in simulation.Store.Groups.Where(group => replacedIncarnations.ContainsKey(group.Token)))
             Assert.True(
-                confirmed.Contains((group.Token, $"{Scenario.Cluster}@epoch={replacedEpochs[group.Token]}")),
+                confirmed.Contains(
+                    (group.Token, $"{Scenario.Cluster}@incarnation={replacedIncarnations[group.Token]}")
+                ),
                 $"restore {group.Token} ran without confirmation"
             );
         Assert.All(simulation.Store.Groups.Skip(previousClusters), group =>
@@ -355,8 +358,8 @@ sealed class RestoreWalk : IWalk
     void AssertFinishedOrBlocked(StoreRestore restore)
     {
         Assert.True(restore.Status?.Phase is not null, $"{restore.Metadata.Name} was never reconciled: {Describe()}");
-        if (restore.Status!.EpochAfter is { } next)
-            replacedEpochs[restore.Metadata.Uid] = next - 1;
+        if (restore.Status!.IncarnationAfter is { } next)
+            replacedIncarnations[restore.Metadata.Uid] = next - 1;
         var message = restore.Status.Message ?? "";
         Assert.True(message.Length > 0, $"{restore.Metadata.Name} is {restore.Status.Phase} but has no message");
         Assert.False(
@@ -391,7 +394,7 @@ sealed class RestoreWalk : IWalk
         var waiting =
             failing.Count > 0
             || (
-                Cluster.Status is { BootstrappedAt: null, Restoration: not null }
+                Cluster.Status is { BootstrappedAt: null, InPlaceRestore: not null }
                 && !Restores.Any(restore => restore.Status is { IsInProgress: true })
             );
         if (waiting)
@@ -444,7 +447,7 @@ sealed class RestoreWalk : IWalk
             $"unexpected PVCs {string.Join(", ", volumes)}: {Describe()}"
         );
         var used = Assert.Single(simulation.Safety.ActiveGroups);
-        if (Cluster.Status.Restoration is { } done)
+        if (Cluster.Status.InPlaceRestore is { } done)
             Assert.Equal((done.Uid, true), (used.Token, used.RestoredFrom is not null));
     }
 

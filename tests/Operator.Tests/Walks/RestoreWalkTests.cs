@@ -8,7 +8,7 @@ namespace Operator.Tests;
 public sealed class RestoreWalkTests
 {
     [Fact]
-    public void Random_restores_never_run_two_epochs_at_once_and_the_cluster_recovers() =>
+    public void Random_restores_never_run_two_incarnations_at_once_and_the_cluster_recovers() =>
         WalkRun.Run(
             Seeds.For(fixedCount: 1, newCount: 2, soakCount: 20, regressions: 268572633),
             steps: 5,

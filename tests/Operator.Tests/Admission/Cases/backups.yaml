@@ -102,7 +102,7 @@
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}}
 - kind: StoreRestore
-  spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z', confirm: orders@epoch=12}
+  spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z', confirm: orders@incarnation=12}
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, from: {s3: {bucket: backups}}, backupSetID: cafe, encryptionKeySecretRef: {name: key}}
 - kind: StoreRestore
@@ -133,7 +133,7 @@
   spec: {clusterRef: {name: orders}, from: {}}
   rejected: "one of 's3', 'azure' and 'volume'"
 - kind: StoreRestore
-  spec: {tenantRef: {name: shop}, time: '2026-11-27T20:34:00Z', confirm: shop@epoch=7.120}
+  spec: {tenantRef: {name: shop}, time: '2026-11-27T20:34:00Z', confirm: shop@incarnation=7.120}
 - kind: StoreRestore
   spec: {tenantRef: {name: shop}}
   rejected: "must set 'time' or 'revision'"
@@ -154,7 +154,7 @@
   rejected: 'its own history'
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
-  spec: {tenantRef: {name: shop}, revision: 9, confirm: shop@epoch=7.0}
+  spec: {tenantRef: {name: shop}, revision: 9, confirm: shop@incarnation=7.0}
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
   spec: {tenantRef: {name: blog}, revision: 9}
@@ -165,7 +165,7 @@
   rejected: "except 'confirm' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
-  spec: {clusterRef: {name: orders}, confirm: orders@epoch=1}
+  spec: {clusterRef: {name: orders}, confirm: orders@incarnation=1}
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z'}

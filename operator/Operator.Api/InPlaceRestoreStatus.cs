@@ -5,9 +5,9 @@ namespace Operator.Api;
 
 /// <summary>
 /// Records the most recent in-place restore of a StoreCluster, and what remains of the cluster that it replaced. Each
-/// in-place restore starts a new epoch of the StoreCluster.
+/// in-place restore starts a new incarnation of the StoreCluster.
 /// </summary>
-public sealed record RestorationStatus
+public sealed record InPlaceRestoreStatus
 {
     [JsonPropertyName("name")]
     [Doc("Name of the StoreRestore.")]
@@ -22,19 +22,22 @@ public sealed record RestorationStatus
     public string? FormerClusterId { get; init; }
 
     [JsonPropertyName("aboveRevision")]
-    [Doc("The highest revision observed in the previous epoch. The current epoch starts at a much higher revision.")]
+    [Doc(
+        "The highest revision observed in the previous incarnation. The current incarnation starts at a much higher"
+            + " revision."
+    )]
     public long AboveRevision { get; init; }
 
     [JsonPropertyName("retiredThrough")]
     [Doc(
-        "Members with numbers up to and including this one belong to previous epochs. They are stopped before the first"
-            + " member of the new epoch starts."
+        "Members with numbers up to and including this one belong to previous incarnations. They are stopped before"
+            + " the first member of the new incarnation starts."
     )]
     public int RetiredThrough { get; init; }
 
     [JsonPropertyName("retired")]
     [Doc(
-        "Retired members whose volumes are retained until the new epoch has bootstrapped. After that,"
+        "Retired members whose volumes are retained until the new incarnation has bootstrapped. After that,"
             + " spec.storage.retentionPolicy.whenScaled applies to them."
     )]
     public IReadOnlyList<string>? Retired { get; init; }

@@ -1,16 +1,16 @@
 namespace Operator.Controller.LeaderElection;
 
 /// <summary>
-/// Grants permission to write until a deadline. Every write checks the fence, and work is canceled when it expires.
+/// Grants permission to write until a deadline. Every write checks the guard, and work is canceled when it expires.
 /// </summary>
-sealed class Fence : IDisposable
+sealed class LeadershipGuard : IDisposable
 {
     readonly TimeProvider time;
     readonly CancellationTokenSource lost;
     readonly ITimer timer;
     long deadline;
 
-    public Fence(TimeProvider time, long deadline, CancellationToken stopping)
+    public LeadershipGuard(TimeProvider time, long deadline, CancellationToken stopping)
     {
         this.time = time;
         this.deadline = deadline;
@@ -20,16 +20,17 @@ sealed class Fence : IDisposable
         Rearm();
     }
 
-    /// <summary>A token that is canceled when the fence expires or the process is shutting down.</summary>
+    /// <summary>A token that is canceled when the guard expires or the process is shutting down.</summary>
     public CancellationToken Lost { get; }
 
     public bool IsHeld => !Lost.IsCancellationRequested && time.GetTimestamp() < Interlocked.Read(ref deadline);
 
-    /// <summary>Creates a fence that never expires, for use without leader election.</summary>
-    public static Fence Open(TimeProvider time, CancellationToken stopping) => new(time, long.MaxValue, stopping);
+    /// <summary>Creates a guard that never expires, for use without leader election.</summary>
+    public static LeadershipGuard Open(TimeProvider time, CancellationToken stopping) =>
+        new(time, long.MaxValue, stopping);
 
     /// <summary>
-    /// Throws if the fence has expired. Call this method before every write, so that a process that was paused past its
+    /// Throws if the guard has expired. Call this method before every write, so that a process that was paused past its
     /// deadline cannot write.
     /// </summary>
     public void Require()

@@ -11,9 +11,9 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Tests how an in-place restore retires the current epoch of a cluster and starts the next one from a backup.
+/// Tests how an in-place restore retires the current incarnation of a cluster and starts the next one from a backup.
 /// </summary>
-public sealed class RestorationTests
+public sealed class InPlaceRestoreTests
 {
     static readonly RestoreSpec Source = new()
     {
@@ -30,23 +30,23 @@ public sealed class RestorationTests
             .Operation(Operations.Add, 4)
             .Status(status => status with { Backup = new BackupStatus { RecoverableRevision = 90 } })
             .ApprovedRestore(Approved());
-        var step = Assert.IsType<BeginRestoration>(world.Plan().Step);
+        var step = Assert.IsType<BeginInPlaceRestore>(world.Plan().Step);
         Assert.Equal(
             ("uid-9", "cafe", 90, 4),
             (
-                step.Restoration.Uid,
-                step.Restoration.FormerClusterId,
-                step.Restoration.AboveRevision,
-                step.Restoration.RetiredThrough
+                step.InPlaceRestore.Uid,
+                step.InPlaceRestore.FormerClusterId,
+                step.InPlaceRestore.AboveRevision,
+                step.InPlaceRestore.RetiredThrough
             )
         );
-        Assert.Equal(["orders-1", "orders-2", "orders-3"], step.Restoration.Retired!);
+        Assert.Equal(["orders-1", "orders-2", "orders-3"], step.InPlaceRestore.Retired!);
         var status = step.Record(world.Cluster().Status!, World.Now);
         Assert.Equal(
             ("uid-9", 2, null, null, null, 4),
             (
                 status.ClusterToken,
-                status.Epoch,
+                status.Incarnation,
                 status.ClusterId,
                 status.BootstrappedAt,
                 status.Operation,
@@ -69,7 +69,10 @@ public sealed class RestorationTests
             .Claim("data-orders-3-0")
             .Operation(Operations.Remove, 2)
             .ApprovedRestore(Approved());
-        Assert.Equal(["orders-1", "orders-2"], Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.Retired!);
+        Assert.Equal(
+            ["orders-1", "orders-2"],
+            Assert.IsType<BeginInPlaceRestore>(world.Plan().Step).InPlaceRestore.Retired!
+        );
     }
 
     /// <summary>Otherwise, slow reconciles would repeat the dry run indefinitely.</summary>
@@ -80,7 +83,7 @@ public sealed class RestorationTests
     {
         var view = new World().Bootstrapped(3).ApprovedRestore(Approved()).View();
         view = view.With(view.Restore with { VolumeAcceptedAt = World.Now.AddSeconds(-secondsAgo) });
-        Assert.Equal(begins, Planner.Decide(Planner.Diagnose(view)).Step is BeginRestoration);
+        Assert.Equal(begins, Planner.Decide(Planner.Diagnose(view)).Step is BeginInPlaceRestore);
     }
 
     /// <summary>
@@ -104,7 +107,7 @@ public sealed class RestorationTests
         var view = world.View();
         view.Claims[1].Metadata.DeletionTimestamp = deleted ? World.Now : null;
         var plan = Planner.Decide(Planner.Diagnose(view));
-        Assert.Equal(!deleted, plan.Step is BeginRestoration);
+        Assert.Equal(!deleted, plan.Step is BeginInPlaceRestore);
         Assert.Equal(
             deleted,
             plan.Blocked.Any(one => one.Rule == RuleId.Restore && one.Reason == Reason.VolumeDeleting)
@@ -114,15 +117,17 @@ public sealed class RestorationTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_StoreRestore_for_another_epoch_is_ignored(int epoch) =>
-        Assert.IsNotType<BeginRestoration>(new World().Bootstrapped(3).ApprovedRestore(Approved(epoch)).Plan().Step);
+    public void A_StoreRestore_for_another_incarnation_is_ignored(int incarnation) =>
+        Assert.IsNotType<BeginInPlaceRestore>(
+            new World().Bootstrapped(3).ApprovedRestore(Approved(incarnation)).Plan().Step
+        );
 
-    /// <summary>The StoreCluster was deleted and recreated with the same name, so its epoch is 1 again.</summary>
+    /// <summary>The StoreCluster was deleted and recreated with the same name, so its incarnation is 1 again.</summary>
     [Fact]
     public void A_StoreRestore_that_was_confirmed_for_a_deleted_cluster_is_ignored()
     {
         var former = Approved();
-        Assert.IsNotType<BeginRestoration>(
+        Assert.IsNotType<BeginInPlaceRestore>(
             new World()
                 .Bootstrapped(3)
                 .ApprovedRestore(former with { Status = former.Status! with { ClusterUid = "uid-0" } })
@@ -142,7 +147,7 @@ public sealed class RestorationTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntilRestore("back", StoreRestoreStatus.Pending);
@@ -174,12 +179,12 @@ public sealed class RestorationTests
             .Status(status =>
                 status with
                 {
-                    Epoch = 2,
-                    Restoration = Restoration(through: 0) with { AboveRevision = 500 },
+                    Incarnation = 2,
+                    InPlaceRestore = InPlaceRestore(through: 0) with { AboveRevision = 500 },
                 }
             )
             .ApprovedRestore(Approved(3));
-        Assert.Equal(1_000_000_500, Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.AboveRevision);
+        Assert.Equal(1_000_000_500, Assert.IsType<BeginInPlaceRestore>(world.Plan().Step).InPlaceRestore.AboveRevision);
     }
 
     [Fact]
@@ -214,7 +219,7 @@ public sealed class RestorationTests
             (
                 set.Metadata.Name,
                 set.Metadata.Annotations[Annotations.ClusterToken],
-                set.Metadata.Annotations[Annotations.Epoch]
+                set.Metadata.Annotations[Annotations.Incarnation]
             )
         );
         var arguments = set.Spec.Template.Spec.InitContainers[0].Args;
@@ -229,7 +234,7 @@ public sealed class RestorationTests
     [InlineData(RetentionPolicySpec.Delete, true, true)]
     [InlineData(RetentionPolicySpec.Delete, false, false)]
     [InlineData(RetentionPolicySpec.Retain, true, false)]
-    public void Old_volumes_are_deleted_only_after_the_new_epoch_bootstraps_and_if_the_policy_is_Delete(
+    public void Old_volumes_are_deleted_only_after_the_new_incarnation_bootstraps_and_if_the_policy_is_Delete(
         string retention,
         bool bootstrapped,
         bool deleted
@@ -283,7 +288,7 @@ public sealed class RestorationTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
@@ -312,7 +317,7 @@ public sealed class RestorationTests
             RestoreStarted().Status(status => status with { Bootstrap = recorded }).Plan().Step
         );
 
-    /// <summary>The old volumes occupy storage capacity until the new epoch has bootstrapped.</summary>
+    /// <summary>The old volumes occupy storage capacity until the new incarnation has bootstrapped.</summary>
     [Fact]
     public void Status_reports_that_the_first_restored_member_cannot_get_a_volume()
     {
@@ -334,7 +339,7 @@ public sealed class RestorationTests
         );
     }
 
-    /// <summary>Returns a restored cluster in which only the volumes of the previous epoch remain.</summary>
+    /// <summary>Returns a restored cluster in which only the volumes of the previous incarnation remain.</summary>
     static World Restored(string retention, bool bootstrapped) =>
         RestoreStarted()
             .Member(1, Retired)
@@ -360,14 +365,16 @@ public sealed class RestorationTests
     [Fact]
     public void Losing_status_during_a_restore_does_not_bootstrap_an_empty_cluster()
     {
-        var world = new World().Status(status => status with { ClusterToken = "uid-9", Epoch = 2 }).Member(4, Seeding);
+        var world = new World()
+            .Status(status => status with { ClusterToken = "uid-9", Incarnation = 2 })
+            .Member(4, Seeding);
         var view = world.View();
         view.StatefulSets[0].Spec.Template.Spec.InitContainers = [new V1Container { Name = ContainerNames.Restore }];
         var halted = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(halted.Step);
         Assert.Equal(BootstrapReasons.StatusLost, halted.Blocked[^1].Reason);
-        var resumed = Assert.IsType<ResumeRestoration>(world.ApprovedRestore(Approved()).Plan().Step);
-        Assert.Equal((3, "uid-9"), (resumed.Restoration.RetiredThrough, resumed.Restoration.Uid));
+        var resumed = Assert.IsType<ResumeInPlaceRestore>(world.ApprovedRestore(Approved()).Plan().Step);
+        Assert.Equal((3, "uid-9"), (resumed.InPlaceRestore.RetiredThrough, resumed.InPlaceRestore.Uid));
     }
 
     public static TheoryData<string> Stages => ["started", "seed created", "seed running", "bootstrapped", "joining"];
@@ -383,7 +390,7 @@ public sealed class RestorationTests
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@epoch=1",
+                Confirm = "orders@incarnation=1",
             }
         );
         simulation.RunUntil(
@@ -400,8 +407,8 @@ public sealed class RestorationTests
         Assert.Equal(
             (2, "back"),
             (
-                simulation.Cluster(Scenario.Cluster).Status!.Epoch,
-                simulation.Cluster(Scenario.Cluster).Status!.Restoration!.Name
+                simulation.Cluster(Scenario.Cluster).Status!.Incarnation,
+                simulation.Cluster(Scenario.Cluster).Status!.InPlaceRestore!.Name
             )
         );
         Assert.Equal(
@@ -415,15 +422,17 @@ public sealed class RestorationTests
         var status = simulation.Cluster(Scenario.Cluster).Status!;
         return stage switch
         {
-            "started" => status.Epoch == 2,
+            "started" => status.Incarnation == 2,
             "seed created" => simulation.HasMember("orders-4"),
             "seed running" => simulation.Store.Groups.Count == 2,
-            "bootstrapped" => status is { Epoch: 2, BootstrappedAt: not null },
+            "bootstrapped" => status is { Incarnation: 2, BootstrappedAt: not null },
             _ => simulation.HasMember("orders-5"),
         };
     }
 
-    /// <summary>Returns a cluster whose status is at epoch 2 while the three members of epoch 1 still exist.</summary>
+    /// <summary>
+    /// Returns a cluster whose status is at incarnation 2 while the three members of incarnation 1 still exist.
+    /// </summary>
     static World RestoreStarted() =>
         new World()
             .Bootstrapped(3)
@@ -433,13 +442,13 @@ public sealed class RestorationTests
                     ClusterToken = "uid-9",
                     ClusterId = null,
                     BootstrappedAt = null,
-                    Epoch = 2,
+                    Incarnation = 2,
                     Restore = Source,
-                    Restoration = Restoration(through: 3),
+                    InPlaceRestore = InPlaceRestore(through: 3),
                 }
             );
 
-    static RestorationStatus Restoration(int through) =>
+    static InPlaceRestoreStatus InPlaceRestore(int through) =>
         new()
         {
             Name = "back",
@@ -465,7 +474,7 @@ public sealed class RestorationTests
         (member.BootstrapMode, member.IsListed) = (BootstrapKind.Seed, false);
     }
 
-    static StoreRestore Approved(int epoch = 2) =>
+    static StoreRestore Approved(int incarnation = 2) =>
         new()
         {
             Metadata = new V1ObjectMeta
@@ -478,7 +487,7 @@ public sealed class RestorationTests
             Status = new StoreRestoreStatus
             {
                 Phase = StoreRestoreStatus.Restoring,
-                EpochAfter = epoch,
+                IncarnationAfter = incarnation,
                 ClusterId = "cafe",
                 ClusterUid = "uid-1",
                 Source = Source,

@@ -9,7 +9,7 @@ namespace Operator.Cli.Commands;
 
 /// <summary>Describes the progress of a long-running operation and lets commands wait for its completion.</summary>
 /// <param name="Conditions">The status conditions of the object that the command waits for.</param>
-sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Conditions = null)
+sealed record OperationProgress(bool Done, string? Message, IEnumerable<V1Condition>? Conditions = null)
 {
     public static readonly Option<bool> Wait = new("--wait")
     {
@@ -35,7 +35,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
     /// Returns the progress of a cluster operation. The operation is done when the cluster is Ready for its current
     /// spec and the requested change has taken effect.
     /// </summary>
-    public static Progress Evaluate(StoreCluster cluster, string outcome, bool hasTakenEffect = true)
+    public static OperationProgress Evaluate(StoreCluster cluster, string outcome, bool hasTakenEffect = true)
     {
         var current = cluster.Status?.Conditions?.Where(one => one.ObservedGeneration == cluster.Generation()).ToList();
         return Core.Model.Conditions.Find(current, ConditionTypes.Ready) switch
@@ -51,7 +51,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
     /// Prints a description of the request. Unless <c>--wait=false</c> is set, this method also waits for the operation
     /// and prints its outcome.
     /// </summary>
-    public static async Task FollowAsync<T>(Invocation run, T item, string request, Func<T, Progress> check)
+    public static async Task FollowAsync<T>(Invocation run, T item, string request, Func<T, OperationProgress> check)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         Terminal.Print($"{item.Kind} {item.Name()}: {request}");
@@ -61,7 +61,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
 
     /// <summary>Polls the object until the operation is done and prints each new status message.</summary>
     /// <exception cref="PluginException">The object is stalled or was deleted, or the timeout expired.</exception>
-    public static async Task<T> WaitUntilDoneAsync<T>(Invocation run, T item, Func<T, Progress> check)
+    public static async Task<T> WaitUntilDoneAsync<T>(Invocation run, T item, Func<T, OperationProgress> check)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var (elapsed, stalledFor, shown) = (Stopwatch.StartNew(), Stopwatch.StartNew(), "");
@@ -70,7 +70,7 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
             var (current, error) = await run.Kubectl.FindAsync<T>(item.Name());
             if (error is null && current?.Uid() != item.Uid())
                 throw new PluginException($"{item.Kind} {item.Name()} was deleted");
-            var progress = current is null ? new Progress(Done: false, error) : check(current);
+            var progress = current is null ? new OperationProgress(Done: false, error) : check(current);
             if (progress.Done)
                 return current!;
             var message = progress.Message ?? "waiting for the operator";
