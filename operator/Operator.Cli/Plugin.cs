@@ -20,12 +20,12 @@ static class Plugin
         var root = new RootCommand("Inspect and operate StoreClusters.");
         foreach (var option in ConnectionOptions.All)
             root.Add(option);
-        var (name, yes, system) = (Invocation.Name, Invocation.Yes, ConnectionOptions.OperatorNamespace);
-        var (member, leader, etcdctl) = (
-            MemberCommands.MemberToReplace,
-            MemberCommands.Target,
-            EtcdctlCommand.Arguments
-        );
+        var name = Invocation.Name;
+        var yes = Invocation.Yes;
+        var system = ConnectionOptions.OperatorNamespace;
+        var member = MemberCommands.MemberToReplace;
+        var leader = MemberCommands.Target;
+        var etcdctl = EtcdctlCommand.Arguments;
         Symbol[] waits = [name, OperationProgress.Wait, OperationProgress.Timeout];
         Symbol[] connects = [name, Invocation.Member];
         Add(

@@ -57,7 +57,8 @@ public sealed class ResourceRulesAttribute : RulesAttribute
     static IEnumerable<CelRule> RulesOf(string name, string min, string max, string example)
     {
         string Absent(string map) => $"!has(self.{map}) || !('{name}' in self.{map})";
-        var (request, limit) = ($"self.requests['{name}']", $"self.limits['{name}']");
+        var request = $"self.requests['{name}']";
+        var limit = $"self.limits['{name}']";
         var range = $"must be between {min} and {max}, such as {example}";
         yield return new(
             $"{Absent("requests")} || string({request}) == '0' || {QuantityRules.IsBetween(request, min, max)}",

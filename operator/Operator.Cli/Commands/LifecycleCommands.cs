@@ -7,7 +7,8 @@ static class LifecycleCommands
 {
     public static async Task RestartAsync(Invocation run)
     {
-        var (cluster, now) = (await run.GetActiveClusterAsync(), Terminal.FormatTime(DateTime.UtcNow));
+        var cluster = await run.GetActiveClusterAsync();
+        var now = Terminal.FormatTime(DateTime.UtcNow);
         await run.Kubectl.AnnotateAsync(cluster, Annotations.RestartedAt, now);
         await OperationProgress.FollowAsync(run, cluster, "rolling restart requested", current =>
             OperationProgress.Evaluate(

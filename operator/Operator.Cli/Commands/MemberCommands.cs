@@ -47,7 +47,8 @@ static class MemberCommands
     public static async Task TransferAsync(Invocation run)
     {
         var cluster = await run.GetActiveClusterAsync();
-        var (target, term) = (ChooseLeader(cluster, run.Parsed.GetValue(Target)), cluster.Status!.Term ?? 0);
+        var target = ChooseLeader(cluster, run.Parsed.GetValue(Target));
+        var term = cluster.Status!.Term ?? 0;
         await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
         await OperationProgress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
         {

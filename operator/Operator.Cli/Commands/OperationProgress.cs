@@ -64,7 +64,9 @@ sealed record OperationProgress(bool Done, string? Message, IEnumerable<V1Condit
     public static async Task<T> WaitUntilDoneAsync<T>(Invocation run, T item, Func<T, OperationProgress> check)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var (elapsed, stalledFor, shown) = (Stopwatch.StartNew(), Stopwatch.StartNew(), "");
+        var elapsed = Stopwatch.StartNew();
+        var stalledFor = Stopwatch.StartNew();
+        var shown = "";
         for (; ; await Task.Delay(Interval, run.Cancellation))
         {
             var (current, error) = await run.Kubectl.FindAsync<T>(item.Name());

@@ -44,7 +44,8 @@ static class ReportCommand
     /// </summary>
     static async IAsyncEnumerable<(string File, string Text)> CollectAsync(Invocation run, StoreCluster cluster)
     {
-        var (kubectl, name) = (run.Kubectl with { Quiet = true }, cluster.Name());
+        var kubectl = run.Kubectl with { Quiet = true };
+        var name = cluster.Name();
         string[] backups = [Kubectl.Resource<StoreBackup>(), Kubectl.Resource<StoreBackupSchedule>()];
         var requests = string.Join(',', [.. backups, Kubectl.Resource<StoreRestore>()]);
         var members = $"--selector={MemberPod.Selector(cluster)}";

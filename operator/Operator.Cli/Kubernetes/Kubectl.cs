@@ -107,7 +107,8 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     /// </summary>
     public async Task<string> ReadErrorsAsync(Process process)
     {
-        var (all, buffer) = (new StringBuilder(), new char[4096]);
+        var all = new StringBuilder();
+        var buffer = new char[4096];
         while (await process.StandardError.ReadAsync(buffer, Cancellation) is var count and > 0)
         {
             all.Append(buffer, 0, count);

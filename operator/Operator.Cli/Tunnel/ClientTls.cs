@@ -27,7 +27,8 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
         var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");
         try
         {
-            var (trusted, chain) = (new X509Certificate2Collection(), new X509Certificate2Collection());
+            var trusted = new X509Certificate2Collection();
+            var chain = new X509Certificate2Collection();
             trusted.ImportFromPem(Entry(secret, CertificateSecret.CAEntry));
             var pem = Entry(secret, CertificateSecret.CertificateEntry);
             chain.ImportFromPem(pem);

@@ -77,7 +77,8 @@ sealed class StoreRestoreController(
 
     async Task<Result> RestoreClusterAsync(StoreRestore entity, CancellationToken cancellation)
     {
-        var (own, key) = (ObjectKey.Of(entity), new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster));
+        var own = ObjectKey.Of(entity);
+        var key = new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster);
         var pods = caches.MemberPods(key);
         var context = new RestoreContext(
             caches.Clusters.Get(key),

@@ -50,7 +50,8 @@ sealed partial class StoreTenantController(
     static readonly TimeSpan ReportFailureAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The number of consecutive steps that shows that changes are reverted. Setup takes at most ten.
+    /// The maximum number of consecutive steps. Setting up a tenant takes at most ten, so a higher number means that
+    /// another controller reverts the changes.
     /// </summary>
     const int MaxSteps = 30;
 
@@ -68,7 +69,7 @@ sealed partial class StoreTenantController(
             return await RecordAsync(entity, record, cancellation);
         if (plan is { Step: not null, Move: null })
             return await ExecuteAsync(view, plan, cancellation);
-        // The link's own problem is reported instead of the retry's error, which has the same cause.
+        // The error of a retry is ignored, because the plan already reports its cause: the problem of the link.
         if (plan.Step is { } retry)
             await executor.ExecuteAsync(view, retry, cancellation);
         steps.TryRemove(key, out _);
@@ -93,7 +94,7 @@ sealed partial class StoreTenantController(
     async Task<Result> RecordAsync(StoreTenant tenant, MoveStep.WriteStatus step, CancellationToken cancellation)
     {
         LogStep(ObjectKey.Of(tenant), step);
-        var status = (tenant.Status ?? new()) with { ClusterRef = step.Host, Move = step.Move };
+        var status = (tenant.Status ?? new StoreTenantStatus()) with { ClusterRef = step.Host, Move = step.Move };
         if (await statuses.WriteAsync(tenant with { Status = status }, cancellation) is { } unwritten)
             return unwritten;
         if (step.Event == MoveStep.WriteStatus.Abandoned)
@@ -105,7 +106,9 @@ sealed partial class StoreTenantController(
 
     async Task<Result> ExecuteAsync(TenantView view, TenantPlan plan, CancellationToken cancellation)
     {
-        var (tenant, key, step) = (view.Tenant, ObjectKey.Of(view.Tenant), plan.Step!);
+        var tenant = view.Tenant;
+        var key = ObjectKey.Of(view.Tenant);
+        var step = plan.Step!;
         LogStep(key, step);
         if (await executor.ExecuteAsync(view, step, cancellation) is { } error)
         {
@@ -115,11 +118,11 @@ sealed partial class StoreTenantController(
             return await FailAsync(view, ready, rejected, cancellation, move);
         }
 
-        // The version is recorded in any case, because the step would otherwise be repeated forever.
-        var count = steps.AddOrUpdate(key, 1, (_, before) => before + 1);
+        var count = steps.AddOrUpdate(key, addValue: 1, (_, before) => before + 1);
+        // Record the password's version even above MaxSteps, because the step would otherwise be repeated forever.
         if (step is TenantStep.SaveUser { PasswordVersion: { } version })
         {
-            var status = (tenant.Status ?? new()) with { PasswordVersion = version };
+            var status = (tenant.Status ?? new StoreTenantStatus()) with { PasswordVersion = version };
             return await statuses.WriteAsync(tenant with { Status = status }, cancellation) ?? Result.Soon;
         }
 
@@ -158,8 +161,9 @@ sealed partial class StoreTenantController(
         CancellationToken cancellation
     )
     {
-        var (tenant, status) = (view.Tenant, TenantReport.Build(view, ready, move));
-        if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(tenant.Status ?? new()))
+        var tenant = view.Tenant;
+        var status = TenantReport.Build(view, ready, move);
+        if (KubernetesJson.Serialize(status) == KubernetesJson.Serialize(tenant.Status ?? new StoreTenantStatus()))
             return null;
         if (await statuses.WriteAsync(tenant with { Status = status }, cancellation) is { } unwritten)
             return unwritten;

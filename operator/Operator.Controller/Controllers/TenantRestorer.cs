@@ -36,7 +36,11 @@ sealed class TenantRestorer(
     )
     {
         var view = caches.TenantOf(restore) is { } tenant ? await observer.LocateAsync(tenant, cancellation) : null;
-        var run = TenantRestoreRun.Decide(restore, new(view, otherRestore), time.GetUtcNow().UtcDateTime);
+        var run = TenantRestoreRun.Decide(
+            restore,
+            new TenantRestoreContext(view, otherRestore),
+            time.GetUtcNow().UtcDateTime
+        );
         var key = ObjectKey.Of(restore);
         if (run.Status.IsFinished || (starts.TryGetValue(key, out var call) && call.Uid != restore.Metadata.Uid))
             Forget(key);
@@ -58,7 +62,7 @@ sealed class TenantRestorer(
         call.Cancellation.Dispose();
     }
 
-    /// <summary>Sends the start request unless it is outstanding. Returns <c>null</c> until it has ended.</summary>
+    /// <summary>Sends the start request unless it is outstanding. Returns <c>null</c> until it completes.</summary>
     async Task<TenantRestoreResponse?> PollStartAsync(StoreRestore restore, TenantView view)
     {
         var key = ObjectKey.Of(restore);
@@ -67,7 +71,8 @@ sealed class TenantRestorer(
             guard.Require();
             var cancellation = CancellationTokenSource.CreateLinkedTokenSource(guard.Lost);
             var response = SendAsync(restore, view, TenantRestoreCall.Start, cancellation.Token);
-            starts[key] = call = new(restore.Metadata.Uid, cancellation, response);
+            call = new StartCall(restore.Metadata.Uid, cancellation, response);
+            starts[key] = call;
         }
 
         if (!call.Response.IsCompleted)

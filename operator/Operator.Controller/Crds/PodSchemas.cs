@@ -68,7 +68,8 @@ static class PodSchemas
 
     static JsonObject Model(Type type)
     {
-        var (properties, required) = (new JsonObject(), new JsonArray());
+        var properties = new JsonObject();
+        var required = new JsonArray();
         foreach (var property in type.GetProperties().OrderBy(property => property.Name, StringComparer.Ordinal))
         {
             if (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name is not { } name || !IsUsed(type, name))

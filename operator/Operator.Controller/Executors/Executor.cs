@@ -30,7 +30,7 @@ sealed class Executor(
     readonly DriftReporter drift = new(events);
     readonly MemberExecutor membership = new(members, tokens);
     readonly AuthExecutor auth = new(members, authentication, tokens);
-    readonly ReplicationExecutor replication = new(new(api, members, authentication));
+    readonly ReplicationExecutor replication = new(new ReplicationObserver(api, members, authentication));
 
     public Task<ReconcileError?> ExecuteAsync(ClusterView view, Step step, CancellationToken cancellation)
     {

@@ -11,13 +11,15 @@ sealed class MoveExecutor(TenantHosts hosts)
 {
     public async Task<ReconcileError?> ExecuteAsync(TenantView view, MoveStep step, CancellationToken cancellation)
     {
-        var (name, receiver) = (view.Tenant.StoreName, step is MoveStep.Unfence ? view : view.OtherClusterView!);
+        var name = view.Tenant.StoreName;
+        var receiver = step is MoveStep.Unfence ? view : view.OtherClusterView!;
         if (hosts.Connect(receiver.Cluster!, cancellation)?.Replication is not { } client)
             return new NoMemberAvailableError();
         return step switch
         {
             MoveStep.Follow => await FollowAsync(client, view),
-            // Follow rejects a link to any other source, such as one that an earlier StoreTenant left behind.
+            // Follow is repeated first, because it fails if the link has another source. An earlier StoreTenant may
+            // have left such a link, which must not be promoted.
             MoveStep.SwitchOver => await FollowAsync(client, view) ?? await client.PromoteAsync(name),
             MoveStep.Cancel cancel => await client.CancelAsync(name, remove: true, cancel.Force),
             MoveStep.Unfence => await client.PromoteAsync(name, force: true),

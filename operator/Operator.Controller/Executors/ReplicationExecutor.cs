@@ -41,7 +41,10 @@ sealed class ReplicationExecutor(ReplicationObserver observer)
         );
     }
 
-    /// <summary>If a Secret has become unusable since the step was planned, the next reconcile reports it.</summary>
+    /// <summary>
+    /// Sends the source and its credentials. If a Secret has become unusable since the step was planned, nothing is
+    /// sent, and the next reconcile reports the Secret.
+    /// </summary>
     async Task<ReconcileError?> FollowAsync(ClusterView view, ReplicationClient client, CancellationToken cancellation)
     {
         if ((await observer.ReadCredentialsAsync(view, cancellation)).Credentials is not { } credentials)

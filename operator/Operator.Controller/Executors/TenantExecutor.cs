@@ -40,11 +40,13 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
         step switch
         {
             TenantStep.Write { Object: V1Secret secret } => secret,
-            TenantStep.CreateCA ca => ca.Store(CertificateSigner.CreateCA(ca.Name, ca.Validity, now)),
-            TenantStep.CreatePassword create => create.Store(RandomNumberGenerator.GetHexString(32, lowercase: true)),
+            TenantStep.CreateCA ca => ca.BuildSecret(CertificateSigner.CreateCA(ca.Name, ca.Validity, now)),
+            TenantStep.CreatePassword create => create.BuildSecret(
+                RandomNumberGenerator.GetHexString(32, lowercase: true)
+            ),
             TenantStep.Issue issue
                 when CertificateSigner.CreateLeaf(issue.Signer, issue.CommonName, issue.Names, issue.Validity, now)
-                    is var (pem, key) => issue.Store(new(pem, key)),
+                    is var (pem, key) => issue.BuildSecret(new KeyPair(pem, key)),
             _ => null,
         };
 

@@ -51,7 +51,8 @@ sealed class CacheQuota(long maxBytes)
     {
         if (read.Object is not IKubernetesObject<V1ObjectMeta> { Metadata: { } metadata })
             return read;
-        var (kind, key) = (ResourceKind.Of<T>().Kind, new ObjectKey(metadata.NamespaceProperty ?? "", metadata.Name));
+        var kind = ResourceKind.Of<T>().Kind;
+        var key = new ObjectKey(metadata.NamespaceProperty ?? "", metadata.Name);
         if (TryReserve(kind, key, BytesOf<T>(item), keepsPrevious: ObjectReader.IsCustom<T>()))
             return read;
         // Only custom resources can be dropped silently. If a child object were dropped, the operator would try to

@@ -116,7 +116,8 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
 
     void Record(IKubernetesObject<V1ObjectMeta> regarding, string type, string reason, string note)
     {
-        var (now, @namespace) = (time.GetTimestamp(), regarding.Metadata.NamespaceProperty ?? "");
+        var now = time.GetTimestamp();
+        var @namespace = regarding.Metadata.NamespaceProperty ?? "";
         note = note.Length <= MaxNoteLength ? note : note[..(MaxNoteLength - 3)] + "...";
         lock (gate)
         {

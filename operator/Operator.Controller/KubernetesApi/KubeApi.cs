@@ -83,7 +83,9 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class
     {
         var selection = $"?limit={PageLimit}{Query("labelSelector", labels)}{Query("fieldSelector", fields)}";
-        var (items, unreadable, bytes) = (new List<T>(), new List<Unreadable>(), 0L);
+        var items = new List<T>();
+        var unreadable = new List<Unreadable>();
+        var bytes = 0L;
         void Collect(JsonElement item)
         {
             var read = ObjectReader.Read<T>(item);

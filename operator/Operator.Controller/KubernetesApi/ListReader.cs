@@ -81,7 +81,8 @@ sealed class ListReader(Action<JsonElement> onItem)
 
     bool TryReadField(ref Utf8JsonReader json, ReadOnlySequence<byte> buffer)
     {
-        var (isItems, isMetadata) = (json.ValueTextEquals("items"), json.ValueTextEquals("metadata"));
+        var isItems = json.ValueTextEquals("items");
+        var isMetadata = json.ValueTextEquals("metadata");
         if (!json.Read())
             return false;
         if (isItems && json.TokenType == JsonTokenType.StartArray)

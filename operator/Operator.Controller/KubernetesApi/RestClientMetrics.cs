@@ -15,7 +15,9 @@ sealed class RestClientMetrics : DelegatingHandler
     )
     {
         var started = Stopwatch.GetTimestamp();
-        var (method, host, code) = (request.Method.Method, request.RequestUri?.Authority ?? "", "<error>");
+        var method = request.Method.Method;
+        var host = request.RequestUri?.Authority ?? "";
+        var code = "<error>";
         try
         {
             var response = await base.SendAsync(request, cancellationToken);

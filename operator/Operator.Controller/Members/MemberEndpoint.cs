@@ -37,7 +37,9 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     MemberTrust(string certificate, string key, string caBundle)
     {
         sourceFingerprint = Fingerprint(certificate, key, caBundle);
-        (ClientCertificatePem, ClientKeyPem, TrustedPem) = (certificate, key, caBundle);
+        ClientCertificatePem = certificate;
+        ClientKeyPem = key;
+        TrustedPem = caBundle;
         Trusted.ImportFromPem(caBundle);
         ClientCertificate = X509Certificate2.CreateFromPem(certificate, key);
     }

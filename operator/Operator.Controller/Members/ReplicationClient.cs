@@ -82,8 +82,9 @@ sealed class ReplicationClient(MemberSession member)
 
     static LinkState Read(LinkStatus status)
     {
-        var (link, progress) = (status.Link, status.Progress ?? new());
-        return new(Convert<LinkPhase>(link.Stage))
+        var link = status.Link;
+        var progress = status.Progress ?? new();
+        return new LinkState(Convert<LinkPhase>(link.Stage))
         {
             Tenant = status.Tenant,
             Id = link.Id,

@@ -19,7 +19,7 @@ sealed class TenantClient(MemberSession member)
     /// <summary>The number of tenants in one page of a list. A tenant with the longest names takes 800 bytes.</summary>
     const int PageSize = 500;
 
-    /// <summary>The maximum size of a whole list, in bytes. The store cannot hold that many StoreTenants.</summary>
+    /// <summary>The maximum size of a whole list, in bytes. It exceeds the size of any valid list.</summary>
     const int MaxListBytes = 16 << 20;
 
     /// <summary>The store reads the recovery point before it responds, which can take minutes from a backup.</summary>
@@ -64,7 +64,9 @@ sealed class TenantClient(MemberSession member)
             _ => null
         );
 
-    /// <summary>Joins the pages of the tenants whose names extend the prefix.</summary>
+    /// <summary>
+    /// Reads all pages of the tenants whose names start with the prefix, and returns them as one response.
+    /// </summary>
     async Task<TenantListResponse> ListAsync(string prefix, int limit)
     {
         List<TenantInfo> tenants = [];

@@ -12,7 +12,10 @@ namespace Operator.Controller.Members;
 /// <param name="Defaults">The default limits that are in effect in the store.</param>
 sealed record TenantHost(StoreCluster Cluster, MemberEndpoint? Member, LimitValues Defaults)
 {
-    /// <summary>The access for the target of a move, or <c>null</c> if no member is available over TLS.</summary>
+    /// <summary>
+    /// The URLs and credentials with which the target of a move replicates from this cluster, or <c>null</c> if no
+    /// member is available over TLS.
+    /// </summary>
     public SourceAccess? Access { get; init; }
 }
 
@@ -47,7 +50,8 @@ sealed class TenantHosts(MemberClient members, LoginTokens tokens, Action<Object
 
     public void Publish(TenantHost host)
     {
-        var (key, before) = (ObjectKey.Of(host.Cluster), Find(host.Cluster));
+        var key = ObjectKey.Of(host.Cluster);
+        var before = Find(host.Cluster);
         hosts[key] = host;
         if (before is null || Version(before) != Version(host))
             onChange(key);

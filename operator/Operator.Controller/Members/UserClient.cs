@@ -85,7 +85,8 @@ sealed class UserClient(MemberSession member)
     public Task<ReconcileError?> EnsureAsync(Account account) =>
         member.ChangeAsync(async () =>
         {
-            var (client, options) = (member.Auth, member.LongTimeout);
+            var client = member.Auth;
+            var options = member.LongTimeout;
             var (user, password, role) = account;
             if (!await IgnoringAsync(Exists, client.UserAddAsync(AddRequest(account), options)) && password is not null)
                 await client.UserChangePasswordAsync(new() { Name = user, Password = password }, options);

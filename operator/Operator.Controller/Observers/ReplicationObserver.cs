@@ -24,7 +24,7 @@ sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver
     /// <summary>Returns a client, or <c>null</c> if no member is available.</summary>
     public ReplicationClient? Connect(ClusterView view, CancellationToken cancellation) =>
         members.TrustedVoterOf(view) is { } member
-            ? new(members.Session(member, authentication.TokenOf(view.Cluster), cancellation))
+            ? new ReplicationClient(members.Session(member, authentication.TokenOf(view.Cluster), cancellation))
             : null;
 
     /// <summary>Returns the credentials or an error. Both are <c>null</c> if the spec has no source.</summary>
@@ -38,7 +38,7 @@ sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver
         var secrets = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
         foreach (var name in SourceCredentials.SecretNames(view.Spec))
         {
-            var (secret, error) = await api.GetAsync<V1Secret>(new(view.Namespace, name), cancellation);
+            var (secret, error) = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
             if (error is { NotFound: false })
                 return (null, Unreadable(view, name, $"{error}"));
             if (secret is not null)

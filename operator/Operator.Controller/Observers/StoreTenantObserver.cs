@@ -16,7 +16,8 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     {
         if (tenant.OtherCluster is not { } otherCluster)
             return await ObserveHostAsync(tenant, cancellation);
-        // The source is fenced before the target is promoted, so this order never shows both as serving the tenant.
+        // Observe the target first. The source is fenced before the target is promoted, so in this order the views
+        // never show both clusters serving the tenant.
         var other = await ObserveOtherClusterAsync(tenant, otherCluster, cancellation);
         var hasRestore = caches.Restores.All.Any(restore =>
             restore.Status?.IsInProgress == true && caches.TenantOf(restore)?.Uid() == tenant.Uid()
@@ -38,16 +39,18 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         if (hosts.Connect(view.Cluster, cancellation) is not { } client)
             return Unavailable(view);
         if (view.Stored is null)
-            view = await client.Users.IsUnassignedAsync(view.User) is { } isUnassigned
-                ? await AddTenantsAheadAsync(view with { HasUnassignedUser = isUnassigned }, cancellation)
-                : Unavailable(view);
+        {
+            if (await client.Users.IsUnassignedAsync(view.User) is not { } isUnassigned)
+                return Unavailable(view);
+            view = await AddPrecedingTenantsAsync(view with { HasUnassignedUser = isUnassigned }, cancellation);
+        }
         else if (view.Stored.Phase == TenantPhase.Receiving)
-            view = (await client.Replication.StatusAsync()).State is { } state
-                ? view with
-                {
-                    Link = state.Tenants.FirstOrDefault(link => link.Tenant == tenant.StoreName),
-                }
-                : Unavailable(view);
+        {
+            if ((await client.Replication.StatusAsync()).State is not { } state)
+                return Unavailable(view);
+            view = view with { Link = state.Tenants.FirstOrDefault(link => link.Tenant == tenant.StoreName) };
+        }
+
         return view.Failure is null ? await AddCAAsync(view, cancellation) : view;
     }
 
@@ -70,7 +73,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         }
 
         if (view.Stored is null && cluster.Spec.IsAuthRequested)
-            view = await AddTenantsAheadAsync(view, cancellation);
+            view = await AddPrecedingTenantsAsync(view, cancellation);
         if (view.Failure is null)
             view = await AddObjectsAsync(view, cancellation);
         return view.Failure is null ? await AddCAAsync(view, cancellation) : view;
@@ -90,10 +93,8 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     )
     {
         var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
-        var (view, key) = (
-            new TenantView(tenant, now, clusterDomain) { ClusterRef = reference },
-            ObjectKey.Of(reference)
-        );
+        var view = new TenantView(tenant, now, clusterDomain) { ClusterRef = reference };
+        var key = ObjectKey.Of(reference);
         if (caches.Clusters.Get(key) is not { } cached)
         {
             // Only the API server can confirm that the cluster does not exist.
@@ -117,7 +118,8 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
 
     async Task<TenantView> AddPermissionAsync(TenantView view, CancellationToken cancellation)
     {
-        var (cluster, name) = (view.Cluster!, view.Tenant.Namespace());
+        var cluster = view.Cluster!;
+        var name = view.Tenant.Namespace();
         if (TenantPolicy.Allows(cluster, name, labels: null) is { } isAllowed)
             return view with { IsAllowed = isAllowed };
         var (live, error) = await api.GetClusterWideAsync<V1Namespace>(name, cancellation);
@@ -129,10 +131,14 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
             };
     }
 
-    /// <summary>Earlier StoreTenants are counted too, because their reconciles may be creating their tenants.</summary>
-    async Task<TenantView> AddTenantsAheadAsync(TenantView view, CancellationToken cancellation)
+    /// <summary>
+    /// Counts the namespace's tenants. Older StoreTenants that have no tenant yet are included, because their
+    /// reconciles may be creating one concurrently.
+    /// </summary>
+    async Task<TenantView> AddPrecedingTenantsAsync(TenantView view, CancellationToken cancellation)
     {
-        var (tenant, @namespace) = (view.Tenant, view.Tenant.Namespace());
+        var tenant = view.Tenant;
+        var @namespace = view.Tenant.Namespace();
         if (TenantPolicy.MaxTenants(view.Cluster!, @namespace) is not { } max)
             return view;
         if (
@@ -148,7 +154,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
             from other in caches.TenantsOf(ObjectKey.Of(view.ClusterRef))
             where other.Namespace() == @namespace && IsEarlier(other)
             select other.StoreName;
-        return view with { TenantsAhead = stored.Union(earlier).Take(max).Count() };
+        return view with { PrecedingTenants = stored.Union(earlier).Take(max).Count() };
     }
 
     async Task<TenantView> AddCAAsync(TenantView view, CancellationToken cancellation)
@@ -179,7 +185,7 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         var service = new ObjectKey(tenant.Namespace(), TenantNames.Service(tenant));
         var secrets = new List<V1Secret?>();
         foreach (var name in TenantSecrets.NamesOf(tenant.Spec.Secret))
-            secrets.Add(await ReadAsync<V1Secret>(new(tenant.Namespace(), name)));
+            secrets.Add(await ReadAsync<V1Secret>(new ObjectKey(tenant.Namespace(), name)));
         view = view with
         {
             Service = caches.Services.Get(service) ?? await ReadAsync<V1Service>(service),
@@ -189,7 +195,8 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
     }
 
     /// <summary>
-    /// The message has no changing details, because each change would rewrite the status of every tenant.
+    /// Marks the cluster as unavailable. The message omits the error, because each change to it would rewrite the
+    /// status of every tenant.
     /// </summary>
     static TenantView Unavailable(TenantView view, string cause = "the operator cannot read its tenants") =>
         view with

@@ -40,7 +40,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
             || await hosts.Connect(cluster, member, cancellation).ListAsync() is not var (summary, tenants)
         )
         {
-            hosts.Publish(new TenantHost(cluster, Member: null, new()));
+            hosts.Publish(new TenantHost(cluster, Member: null, Defaults: new LimitValues()));
             return view;
         }
 
@@ -62,9 +62,8 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
     }
 
     /// <summary>
-    /// Returns the users that must be revoked and that no reconcile of a StoreTenant is certain to handle. The API
-    /// server must confirm each case, because the cache lacks objects that exceed its quota or are in an unwatched
-    /// namespace.
+    /// Returns the users whose StoreTenant was deleted, replaced or is no longer allowed. The API server must confirm
+    /// each case, because the cache lacks objects that exceed its quota or are in an unwatched namespace.
     /// </summary>
     async Task<IReadOnlyList<string>> FindOrphanedUsersAsync(
         ClusterView view,
@@ -82,20 +81,21 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
             where parts.Length == 2
             let key = new ObjectKey(parts[0], parts[1])
             let cached = caches.Tenants.UnreadableAt(key) is null ? caches.Tenants.Get(key) : null
-            where UsersNotOf(cached, tenant, cluster).Any()
+            where StaleUsers(cached, tenant, cluster).Any()
+            // The tenants that follow the last one of the previous scan come first.
             orderby string.CompareOrdinal(tenant.Name, last) <= 0
             select (key, tenant);
         List<string> orphans = [];
         foreach (var (key, tenant) in candidates.Take(MaxLookups))
         {
             last = tenant.Name;
-            if (await IsManagedElsewhereAsync(view, tenant, cancellation))
+            if (await MayBelongToOtherSiteAsync(view, tenant, cancellation))
                 continue;
             var (live, error) = await api.GetAsync<StoreTenant>(key, cancellation);
-            if (error is { NotFound: true } || await IsWithdrawnAsync(view.Cluster, key.Namespace, cancellation))
+            if (error is { NotFound: true } || await IsNamespaceDeniedAsync(view.Cluster, key.Namespace, cancellation))
                 orphans.AddRange(tenant.ManagedUsers);
             else if (live is not null)
-                orphans.AddRange(UsersNotOf(live, tenant, cluster));
+                orphans.AddRange(StaleUsers(live, tenant, cluster));
         }
 
         scans[cluster] = (view.ObservedAt, last);
@@ -106,16 +106,16 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
     /// Returns the operator's users of a tenant that do not belong to the StoreTenant. A terminating StoreTenant has no
     /// user, because its author can keep it forever with a finalizer.
     /// </summary>
-    static IEnumerable<string> UsersNotOf(StoreTenant? resource, TenantRecord tenant, ObjectKey cluster) =>
+    static IEnumerable<string> StaleUsers(StoreTenant? resource, TenantRecord tenant, ObjectKey cluster) =>
         resource is { Metadata.DeletionTimestamp: null } && cluster.IsClusterOf(resource)
             ? tenant.ManagedUsers.Except([TenantNames.User(resource)])
             : tenant.ManagedUsers;
 
     /// <summary>
-    /// Returns whether a tenant may have been replicated from another site, where its StoreTenant is. Its clients must
-    /// keep working after a promotion. This cluster has a CA for every tenant that it has served a StoreTenant for.
+    /// Returns whether the tenant may have been replicated from another site. Its StoreTenant then exists only at that
+    /// site, but its users must keep working after a promotion. Such a tenant has no CA Secret in this namespace.
     /// </summary>
-    async Task<bool> IsManagedElsewhereAsync(ClusterView view, TenantRecord tenant, CancellationToken cancellation)
+    async Task<bool> MayBelongToOtherSiteAsync(ClusterView view, TenantRecord tenant, CancellationToken cancellation)
     {
         if ((view.Replication?.Epoch ?? view.Status.Replication?.Epoch) is not > 0)
             return false;
@@ -123,7 +123,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         return (await api.GetAsync<V1Secret>(ca, cancellation)).Value is null;
     }
 
-    async Task<bool> IsWithdrawnAsync(StoreCluster cluster, string @namespace, CancellationToken cancellation)
+    async Task<bool> IsNamespaceDeniedAsync(StoreCluster cluster, string @namespace, CancellationToken cancellation)
     {
         if (TenantPolicy.Allows(cluster, @namespace, labels: null) is { } isAllowed)
             return !isAllowed;

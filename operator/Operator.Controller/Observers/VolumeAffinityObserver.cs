@@ -24,10 +24,8 @@ sealed class VolumeAffinityObserver(KubeApi api)
     )
     {
         var key = ObjectKey.Of(view.Cluster);
-        var (before, now) = (
-            cache.GetValueOrDefault(key),
-            new Dictionary<string, CachedAffinity>(StringComparer.Ordinal)
-        );
+        var before = cache.GetValueOrDefault(key);
+        var now = new Dictionary<string, CachedAffinity>(StringComparer.Ordinal);
         foreach (var claim in view.Claims.Where(claim => MemberLoss.NeedsNodeAffinity(view, claim)))
         {
             var last = before?.GetValueOrDefault(claim.Metadata.Name);

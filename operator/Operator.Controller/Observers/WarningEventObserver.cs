@@ -24,7 +24,8 @@ sealed class WarningEventObserver(KubeApi api)
     public async Task<IReadOnlyList<WarningEvent>> ObserveAsync(ClusterView view, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(view.Cluster);
-        var (before, now) = (waits.GetValueOrDefault(key), new Dictionary<string, Wait>(StringComparer.Ordinal));
+        var before = waits.GetValueOrDefault(key);
+        var now = new Dictionary<string, Wait>(StringComparer.Ordinal);
         // After an operator restart, query immediately. A delay would remove the cause from the status and clear the
         // Stalled condition.
         var isResuming =

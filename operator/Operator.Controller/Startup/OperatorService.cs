@@ -129,7 +129,8 @@ sealed partial class OperatorService(
                 queues.Tenants.Add(ObjectKey.Of(tenant));
         });
         var statuses = new StatusClient(api, caches, guard);
-        var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
+        var authentication = new AuthObserver(api, members, tokens);
+        var agents = new AgentClient(MemberConnection.Open);
         var backupRequester = new FullBackupRequester(api, members, agents, authentication, guard, time);
         var leadership = new NamespaceLeadership(
             api,

@@ -90,7 +90,8 @@ public sealed record AuthObservation
             .ToList();
         int CountReporting(bool isOn) =>
             counted.Count(member => reported.TryGetValue(member, out var enabled) && enabled == isOn);
-        var (on, off) = (CountReporting(true), CountReporting(false));
+        var on = CountReporting(true);
+        var off = CountReporting(false);
         var isKnown = view.Status.Auth?.RootSecretVersion is not null && on > 0 && !reported.Values.Contains(false);
         return new AuthObservation
         {

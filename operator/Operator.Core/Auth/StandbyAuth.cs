@@ -11,11 +11,12 @@ namespace Operator.Core.Auth;
 /// </remarks>
 static class StandbyAuth
 {
-    public static Decision? Reconcile(ClusterView view, AuthObservation auth) =>
-        AuthRules.CheckSecrets(view, auth)
-        ?? (Decision?)(
-            auth is { RootHasPassword: true, Root.Version: { } version } ? new RecordRootPassword(version) : null
-        );
+    public static Decision? Reconcile(ClusterView view, AuthObservation auth)
+    {
+        if (AuthRules.CheckSecrets(view, auth) is { } problem)
+            return problem;
+        return auth is { RootHasPassword: true, Root.Version: { } version } ? new RecordRootPassword(version) : null;
+    }
 
     /// <summary>Computes the AuthReady condition once the state of authentication is known.</summary>
     public static ConditionValue Evaluate(ClusterView view, AuthObservation auth) =>

@@ -31,7 +31,8 @@ static class BackupReadyCondition
                 ReplicationReasons.Standby,
                 "with authentication, backups are taken only while the cluster is the primary"
             );
-        var (rpo, hasReports) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
+        var rpo = TimeSpan.FromSeconds(backup.RecoveryPointSeconds);
+        var hasReports = view.Backup.Agents.Count > 0;
         // If no agent responds, existing backups remain valid, but the operator cannot determine whether new backups
         // are being taken.
         var until = hasReports

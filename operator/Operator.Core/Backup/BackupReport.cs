@@ -18,7 +18,8 @@ static class BackupReport
         var before = view.Status.Backup;
         if (view.Backup.Agents.TrustedReport() is not { } trusted)
             return before;
-        var (verification, majority) = (LatestVerification(view), view.Backup.Agents.MajorityReport()!);
+        var verification = LatestVerification(view);
+        var majority = view.Backup.Agents.MajorityReport()!;
         var until = view.IsInFuture(trusted.RecoverableTo?.UtcDateTime) ? null : trusted.RecoverableTo;
         var fresh = new BackupStatus
         {

@@ -381,7 +381,8 @@ public sealed record ScheduleRun(
 
     static IReadOnlyList<V1Condition> ConditionsOf(StoreBackupSchedule schedule, ConditionValue value, DateTime now)
     {
-        var (before, generation) = (schedule.Status?.Conditions, schedule.Metadata.Generation);
+        var before = schedule.Status?.Conditions;
+        var generation = schedule.Metadata.Generation;
         var scheduled = Conditions.Set(before, ScheduledCondition, value, generation, now);
         return value.Reason.Class == ReasonClass.NeedsAction
             ? [scheduled, ProgressCondition.Build(before, value, generation, now)]

@@ -256,9 +256,8 @@ static class BootstrapRules
             return new Decision.Halt(
                 BootstrapReasons.StatusLost,
                 $"incarnation {view.Incarnation} was started by a StoreRestore, but both that StoreRestore"
-                    + " and its record in status"
-                    + $" are missing, so the cluster is not bootstrapped. Create another StoreRestore that sets"
-                    + $" spec.from and spec.backupSetID"
+                    + " and its record in status are missing, so the cluster is not bootstrapped. Create another"
+                    + " StoreRestore that sets spec.from and spec.backupSetID"
             );
         if (diagnosis.Operation is not { Kind: Operations.Bootstrap } operation)
             return new Step.StartOperation(Operations.Bootstrap, ExistingSeed(diagnosis) ?? MemberNumbers.Next(view));

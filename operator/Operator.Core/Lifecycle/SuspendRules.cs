@@ -15,7 +15,8 @@ static class SuspendRules
     /// </summary>
     public static Decision? Reconcile(Diagnosis diagnosis)
     {
-        var (view, leader) = (diagnosis.View, diagnosis.Leader?.Name);
+        var view = diagnosis.View;
+        var leader = diagnosis.Leader?.Name;
         var replicas = view.Spec.Suspend ? 0 : 1;
         if (view.Spec.Suspend && StopBlocker(diagnosis) is { } lost)
             return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so no member is stopped");

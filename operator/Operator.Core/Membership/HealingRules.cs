@@ -34,7 +34,8 @@ static class HealingRules
             .FirstOrDefault();
         if (lost is null)
             return null;
-        var (healing, due) = (diagnosis.View.Spec.Healing, lost.Loss!.DueAt(diagnosis.View.Spec.Healing));
+        var healing = diagnosis.View.Spec.Healing;
+        var due = lost.Loss!.DueAt(diagnosis.View.Spec.Healing);
         if (healing.Mode == HealingSpec.Manual)
             return new Decision.Decline(
                 MembershipReasons.ManualHealing,

@@ -26,7 +26,8 @@ static class ChildObject
         InheritedMetadata.Apply(cluster.Spec, rendered.Metadata);
         if (cluster.Status?.ClusterToken is { } token)
             rendered.SetAnnotation(Annotations.ClusterToken, token);
-        var (own, template) = (rendered.Metadata, (rendered as V1StatefulSet)?.Spec.Template.Metadata);
+        var own = rendered.Metadata;
+        var template = (rendered as V1StatefulSet)?.Spec.Template.Metadata;
         var keys = new[] { own.Labels, own.Annotations, template?.Labels, template?.Annotations }
             .SelectMany(entries => entries?.Keys ?? [])
             .Distinct()

@@ -48,7 +48,8 @@ public static class Drift
     public static JsonObject Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> desired)
     {
         HashSet<string> keys = [.. KeysOf(live), .. KeysOf(desired)];
-        var (from, to) = (Content(live, keys), Content(desired, keys));
+        var from = Content(live, keys);
+        var to = Content(desired, keys);
         foreach (var field in ServerAssignedFields.Where(field => to["spec"]?[field] is null))
             from["spec"]?.AsObject().Remove(field);
         return Difference(from, to);

@@ -36,7 +36,8 @@ static class MemberListAgreement
     /// </summary>
     public static string? Disagreement(Diagnosis diagnosis)
     {
-        var (view, participants) = (diagnosis.View, Participants(diagnosis));
+        var view = diagnosis.View;
+        var participants = Participants(diagnosis);
         // Members without a leader were not queried for their member list.
         var agreeing = participants.Count(member =>
             member.Report is { Leader: not 0 } && !view.Dissenting.ContainsKey(member.Name)

@@ -25,7 +25,8 @@ public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> 
     /// </summary>
     public static Plan For(Diagnosis diagnosis)
     {
-        var (view, blocked) = (diagnosis.View, new List<BlockedStatus>());
+        var view = diagnosis.View;
+        var blocked = new List<BlockedStatus>();
         Step? retry = null;
         foreach (var rule in view.Rules)
         {

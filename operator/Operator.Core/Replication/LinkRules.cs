@@ -12,8 +12,12 @@ static class LinkRules
         if (view.Observed<ReplicationObservation>() is not { State: { } state } observed)
             return null;
         if (view.Spec.Replication?.Source is not null)
-            return observed.SourceError
-                ?? (Decision?)(observed.SourceVersion == state.Link?.SourceVersion ? null : Follow(view));
+        {
+            if (observed.SourceError is { } error)
+                return error;
+            return observed.SourceVersion == state.Link?.SourceVersion ? null : Follow(view);
+        }
+
         if (state.Link is not { SourceVersion.Length: > 0 })
             return null;
         return state.Role == StoreRole.Standby
@@ -26,8 +30,8 @@ static class LinkRules
     }
 
     /// <summary>
-    /// Discards the data of a diverged cluster. A leftover request never matches again, because the copy continues at
-    /// the revisions of the new primary, which a failover has raised.
+    /// Discards the data of a diverged cluster. A request that is left in the spec cannot discard the data again,
+    /// because the cluster then has the revisions of the new primary, which the failover has raised.
     /// </summary>
     public static Decision? Rejoin(Diagnosis diagnosis) =>
         diagnosis.View is { Spec.Replication.Rejoin: { } rejoin, Replication: { Link: not null } state }
@@ -37,13 +41,17 @@ static class LinkRules
             : null;
 
     /// <summary>Returns why the source could not be applied, or <c>null</c> if nothing has failed.</summary>
-    public static Decision.Decline? Failure(ClusterView view) =>
-        view.Observed<ReplicationObservation>()?.SourceError
-        ?? (
-            Follow(view) is { } step && view.RejectedSteps.GetValueOrDefault(step.Identity()) is { } rejected
-                ? new(ReplicationReasons.SourceRejected, $"cannot follow spec.replication.source: {rejected.Message}")
-                : null
+    public static Decision.Decline? Failure(ClusterView view)
+    {
+        if (view.Observed<ReplicationObservation>()?.SourceError is { } error)
+            return error;
+        if (Follow(view) is not { } step || view.RejectedSteps.GetValueOrDefault(step.Identity()) is not { } rejected)
+            return null;
+        return new Decision.Decline(
+            ReplicationReasons.SourceRejected,
+            $"cannot follow spec.replication.source: {rejected.Message}"
         );
+    }
 
     static FollowSource? Follow(ClusterView view) =>
         view.Observed<ReplicationObservation>()?.SourceVersion is { } version ? new(version) : null;

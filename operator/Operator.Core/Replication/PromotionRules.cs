@@ -7,7 +7,8 @@ namespace Operator.Core.Replication;
 /// <remarks>
 /// Two checks keep an old request from promoting the cluster at an unexpected time:
 /// 1. A request applies only in the epoch before the one that it names. This holds even if the status is lost.
-/// 2. A request that is completed or does not apply is closed in the journal. A failover that was requested on the
+/// 2. A request that is completed or does not apply is marked as such in the journal. A failover that was requested on
+/// the
 ///    primary by mistake would otherwise run as soon as the other cluster has fenced it.
 /// </remarks>
 static class PromotionRules
@@ -17,50 +18,68 @@ static class PromotionRules
         var view = diagnosis.View;
         if (view.Replication is not { } state)
             return null;
-        var (request, record) = (view.Spec.Replication?.Promotion, view.Status.Promotion);
+        var request = view.Spec.Replication?.Promotion;
+        var record = view.Status.Promotion;
         if (record is not null && record.Epoch != request?.Epoch)
-            return record.Phase == PromotionStatus.Started && state.Link?.Goal == LinkGoal.SwitchOver
-                ? new CancelSwitchover()
-                : (Step)new RecordPromotion(null);
+        {
+            // The recorded request has been removed from the spec, or replaced.
+            if (record.Phase == PromotionStatus.Started && state.Link?.Goal == LinkGoal.SwitchOver)
+                return new CancelSwitchover();
+            return new RecordPromotion(Promotion: null);
+        }
+
         if (request is null || record?.Phase == PromotionStatus.Completed)
             return null;
         var phase = record?.Mode == request.Mode ? record.Phase : null;
         if (phase == PromotionStatus.Rejected)
             return Rejection(request, state);
-        if (Obstacle(view, request, state) is { } obstacle)
-            return new Decision.Decline(ReplicationReasons.PromotionPending, $"the promotion waits until {obstacle}");
-        var next = PhaseOf(request, state, wasStarted: record?.Phase == PromotionStatus.Started);
-        return next == phase
-            ? Promote(record!, state.Link)
-            : new RecordPromotion(
-                new()
-                {
-                    Epoch = request.Epoch,
-                    Mode = request.Mode,
-                    Phase = next,
-                    AfterAttempt = (long)(state.Link?.Attempt ?? 0),
-                }
+        if (FindUnmetPrecondition(view, request, state) is { } precondition)
+            return new Decision.Decline(
+                ReplicationReasons.PromotionPending,
+                $"the promotion waits until {precondition}"
             );
+        var next = PhaseOf(request, state, wasStarted: record?.Phase == PromotionStatus.Started);
+        if (next == phase)
+            return Promote(record!, state.Link);
+        return new RecordPromotion(
+            new PromotionStatus
+            {
+                Epoch = request.Epoch,
+                Mode = request.Mode,
+                Phase = next,
+                AfterAttempt = (long)(state.Link?.Attempt ?? 0),
+            }
+        );
     }
 
-    /// <summary>In these states, the cluster does not know the current epoch or has no data to serve.</summary>
-    static string? Obstacle(ClusterView view, PromotionSpec request, ReplicationState state) =>
-        view.AwaitsLink || state.Link?.Phase == LinkPhase.Copying ? "the cluster has copied its source"
-        : state.Role == StoreRole.Fenced
-        && request.Epoch > state.Epoch
-        && (request.Mode != PromotionSpec.Failover || request.Epoch > state.Epoch + 1)
-            ? "this fenced cluster follows the current primary"
-        : null;
+    /// <summary>
+    /// Returns what the promotion must wait for, or <c>null</c> if it can proceed. The cluster must have data to serve,
+    /// and must know the current epoch.
+    /// </summary>
+    static string? FindUnmetPrecondition(ClusterView view, PromotionSpec request, ReplicationState state)
+    {
+        if (view.AwaitsLink || state.Link?.Phase == LinkPhase.Copying)
+            return "the cluster has copied its source";
+        var isFailoverToNextEpoch = request.Mode == PromotionSpec.Failover && request.Epoch == state.Epoch + 1;
+        if (state.Role == StoreRole.Fenced && request.Epoch > state.Epoch && !isFailoverToNextEpoch)
+            return "this fenced cluster follows the current primary";
+        return null;
+    }
 
-    static string PhaseOf(PromotionSpec request, ReplicationState state, bool wasStarted) =>
-        (request.Epoch - state.Epoch, state.Role) switch
-        {
-            (1, not StoreRole.Primary) => PromotionStatus.Started,
-            (<= 0, var role) when wasStarted || role == StoreRole.Primary => PromotionStatus.Completed,
-            _ => PromotionStatus.Rejected,
-        };
+    static string PhaseOf(PromotionSpec request, ReplicationState state, bool wasStarted)
+    {
+        var isPrimary = state.Role == StoreRole.Primary;
+        if (request.Epoch == state.Epoch + 1 && !isPrimary)
+            return PromotionStatus.Started;
+        if (request.Epoch <= state.Epoch && (wasStarted || isPrimary))
+            return PromotionStatus.Completed;
+        return PromotionStatus.Rejected;
+    }
 
-    /// <summary>A failed switchover is not repeated, because each attempt pauses the primary's writes.</summary>
+    /// <summary>
+    /// Requests the promotion or reports its progress. A failed switchover is not repeated, because each attempt pauses
+    /// the primary's writes.
+    /// </summary>
     static Decision? Promote(PromotionStatus record, LinkState? link)
     {
         var allowsFailover = record.Mode == PromotionSpec.Failover;
@@ -78,7 +97,8 @@ static class PromotionRules
             ? new Decision.Decline(
                 ReplicationReasons.SwitchoverFailed,
                 $"the switchover was canceled: {link!.SwitchoverFailure?.Message ?? "a user canceled it"}. To try"
-                    + " again, remove spec.replication.promotion, wait until this message is gone, and add it"
+                    + " again, remove spec.replication.promotion, wait until this message is gone, and add the"
+                    + " field again"
             )
             : new PromoteStandby(allowsFailover);
     }

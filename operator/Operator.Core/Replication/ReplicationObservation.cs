@@ -25,15 +25,20 @@ public static class ReplicationView
         /// Whether the cluster is meant to become a standby, but has no link yet. The store reports such a cluster as
         /// an empty primary.
         /// </summary>
-        public bool AwaitsLink =>
-            view.Spec.Replication?.Source is not null
-            && (
-                view.Replication is { } state
-                    ? state is { Role: StoreRole.Primary, Link: null, Revision: <= 1, Epoch: 0 }
-                    : view
-                        is { Status.Replication: null, IsBootstrapped: false }
-                            or { Status.Replication.Stage: StandbyReport.Pending }
-            );
+        public bool AwaitsLink
+        {
+            get
+            {
+                if (view.Spec.Replication?.Source is null)
+                    return false;
+                if (view.Replication is { } state)
+                    return state is { Role: StoreRole.Primary, Link: null, Revision: <= 1, Epoch: 0 };
+                // No member has reported its role, so the status decides.
+                return view.Status.Replication is { } status
+                    ? status.Stage == StandbyReport.Pending
+                    : !view.IsBootstrapped;
+            }
+        }
 
         /// <summary>
         /// Whether the operator may change users and tenants. Without an observation, the last known role applies.

@@ -25,18 +25,14 @@ static class ReplicationReadyCondition
         if (state.HasDiverged)
             return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(view, state));
         if (state.Role == StoreRole.Fenced)
-            return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(view, state));
+            return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(state) + LinkErrorSuffix(view, state));
         if (state.Link?.Problem is { } problem)
             return ConditionValue.False(ReasonOf(problem), problem.Message);
-        return Failure(view)
-            ?? (
-                state is { Role: StoreRole.Standby, Link: { } link }
-                    ? Standby(view, link, state.Epoch)
-                    : ConditionValue.True(
-                        ReplicationReasons.Primary,
-                        $"the cluster is the primary in epoch {state.Epoch}"
-                    )
-            );
+        if (Failure(view) is { } failure)
+            return failure;
+        return state is { Role: StoreRole.Standby, Link: { } link }
+            ? Standby(view, link, state.Epoch)
+            : ConditionValue.True(ReplicationReasons.Primary, $"the cluster is the primary in epoch {state.Epoch}");
     }
 
     /// <summary>
@@ -52,14 +48,27 @@ static class ReplicationReadyCondition
             : null;
 
     /// <summary>Returns the Available condition of a cluster that has a quorum, or <c>null</c> for a primary.</summary>
-    public static ConditionValue? Availability(ClusterView view) =>
-        view.IsPrimary ? null
-        : view.Replication is { Role: StoreRole.Standby, Link.Phase: LinkPhase.Following }
-            ? ConditionValue.True(ReplicationReasons.Standby, "the standby serves only serializable reads and watches")
-        : view.Replication?.Role == StoreRole.Fenced
-            ? ConditionValue.False(ReplicationReasons.Fenced, "the cluster is fenced and serves no keys")
-        : view.Replication is null ? Evaluate(view)
-        : ConditionValue.False(ReplicationReasons.Copying, "the standby does not have a complete copy of its source");
+    public static ConditionValue? Availability(ClusterView view)
+    {
+        if (view.IsPrimary)
+            return null;
+        return view.Replication switch
+        {
+            null => Evaluate(view),
+            { Role: StoreRole.Standby, Link.Phase: LinkPhase.Following } => ConditionValue.True(
+                ReplicationReasons.Standby,
+                "the standby serves only serializable reads and watches"
+            ),
+            { Role: StoreRole.Fenced } => ConditionValue.False(
+                ReplicationReasons.Fenced,
+                "the cluster is fenced and serves no keys"
+            ),
+            _ => ConditionValue.False(
+                ReplicationReasons.Copying,
+                "the standby does not have a complete copy of its source"
+            ),
+        };
+    }
 
     public static Reason ReasonOf(LinkProblem problem) =>
         problem.Kind switch
@@ -78,7 +87,8 @@ static class ReplicationReadyCondition
         {
             { Phase: LinkPhase.Copying } => ConditionValue.False(ReplicationReasons.Copying, "copying the source"),
             { Goal: not LinkGoal.Follow } => ConditionValue.False(Reason.SwitchingOver, "a switchover is in progress"),
-            // Behind a backup location, the lag also grows while the primary has no writes.
+            // The lag is ignored if the source is a backup location, because it then also grows while the primary is
+            // idle.
             { Lag.TotalSeconds: > MaxLagSeconds } when view.Spec.Replication?.Source?.Backup is null =>
                 ConditionValue.False(
                     ReplicationReasons.ReplicationLagging,
@@ -98,26 +108,26 @@ static class ReplicationReadyCondition
         var revision = state.Role == StoreRole.Primary ? "status.replication.revision" : $"{state.Revision}";
         return $"the source lacks this cluster's {writes}; list them with 'store standby lost-writes' (see {Guide})."
             + $" To discard this cluster's data and copy the source, {source}set spec.replication.rejoin.revision to"
-            + $" {revision}{Detail(view, state)}";
+            + $" {revision}{LinkErrorSuffix(view, state)}";
     }
 
-    static string DescribeFence(ClusterView view, ReplicationState state) =>
-        (
-            !state.IsSuperseded
-                ? "another cluster has fenced this one for a switchover. If that cluster is lost, set"
-                    + $" spec.replication.promotion to epoch {state.Epoch + 1} with mode Failover"
-            : state.Link is null
-                ? "another cluster has been promoted; set spec.replication.source to it, to become its standby"
-            : "another cluster has been promoted, and this cluster does not follow it yet"
-        ) + Detail(view, state);
+    static string DescribeFence(ReplicationState state) =>
+        state switch
+        {
+            { IsSuperseded: false } => "another cluster has fenced this one for a switchover. If that cluster is lost,"
+                + $" set spec.replication.promotion to epoch {state.Epoch + 1} with mode Failover",
+            { Link: null } =>
+                "another cluster has been promoted; set spec.replication.source to it, to become its standby",
+            _ => "another cluster has been promoted, and this cluster does not follow it yet",
+        };
 
-    /// <summary>Returns what keeps a former primary from reaching the new one.</summary>
-    static string Detail(ClusterView view, ReplicationState state) =>
-        (
-            LinkRules.Failure(view)?.Message
-            ?? (state.Link?.Problem is { Kind: not LinkProblemKind.Diverged } problem ? problem.Message : null)
-        )
-            is { } detail
-            ? $" ({detail})"
-            : "";
+    /// <summary>
+    /// Returns a message suffix with the reason why a former primary cannot reach the new one, or an empty string.
+    /// </summary>
+    static string LinkErrorSuffix(ClusterView view, ReplicationState state)
+    {
+        if (LinkRules.Failure(view) is { } failure)
+            return $" ({failure.Message})";
+        return state.Link?.Problem is { Kind: not LinkProblemKind.Diverged } problem ? $" ({problem.Message})" : "";
+    }
 }

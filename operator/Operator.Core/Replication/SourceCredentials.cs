@@ -29,7 +29,8 @@ public sealed record SourceCredentials(IReadOnlyDictionary<string, byte[]> Files
         IReadOnlyDictionary<string, V1Secret> secrets
     )
     {
-        var (files, versions) = (new Dictionary<string, byte[]>(StringComparer.Ordinal), new List<string>());
+        var files = new Dictionary<string, byte[]>(StringComparer.Ordinal);
+        var versions = new List<string>();
         foreach (var (name, entries) in References(spec))
         {
             if (entries.All(entry => files.ContainsKey(entry.File)))
@@ -48,7 +49,8 @@ public sealed record SourceCredentials(IReadOnlyDictionary<string, byte[]> Files
         var source = spec.Replication!.Source!;
         if (source.Backup?.Azure?.Account is { } account)
             files["account-name"] = System.Text.Encoding.UTF8.GetBytes(account);
-        return (new(files, Fingerprint.Of($"{Fingerprint.Of(source)} {string.Join(' ', versions)}")), null);
+        var version = Fingerprint.Of($"{Fingerprint.Of(source)} {string.Join(' ', versions)}");
+        return (new SourceCredentials(files, version), null);
     }
 
     static Decision.Decline Error(Reason reason, string secret, string problem) =>
@@ -63,14 +65,14 @@ public sealed record SourceCredentials(IReadOnlyDictionary<string, byte[]> Files
             yield return Entries(cluster, ClusterKeys);
         // Both clusters have the same users, so this cluster's root password is also the source's.
         if (source.Backup is null && spec.Auth?.RootSecret is { } root)
-            yield return new(root.Name, [(root.Key, Password)]);
+            yield return new Reference(root.Name, [(root.Key, Password)]);
         if (source.Backup?.S3?.CredentialsSecret is { } s3)
             yield return Entries(s3, S3TargetSpec.CredentialKeys);
         if (source.Backup?.Azure?.CredentialsSecret is { } azure)
             yield return Entries(azure, AzureTargetSpec.CredentialKeys);
         if (source.Backup?.S3?.CASecret is { } ca)
-            yield return new(ca.Name, [(ca.Key, "ca.crt")]);
+            yield return new Reference(ca.Name, [(ca.Key, "ca.crt")]);
         if (source.EncryptionKeySecret is { } encryption)
-            yield return new(encryption.Name, [(encryption.Key, "encryption.key")]);
+            yield return new Reference(encryption.Name, [(encryption.Key, "encryption.key")]);
     }
 }

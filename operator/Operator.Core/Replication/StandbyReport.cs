@@ -14,25 +14,26 @@ public static class StandbyReport
 
     static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>Returns the status, or <c>null</c> for a cluster that has nothing to do with replication.</summary>
+    /// <summary>Returns the status, or <c>null</c> if the cluster does not use replication.</summary>
     internal static StandbyStatus? Build(ClusterView view)
     {
         var before = view.Status.Replication;
         if (view.AwaitsLink)
-            return new() { Role = StandbyStatus.Standby, Stage = Pending };
+            return new StandbyStatus { Role = StandbyStatus.Standby, Stage = Pending };
         if (view.Replication is not { } state)
             return before?.Stage == Pending ? null : before;
         if (view.Spec.Replication is null && state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
             return null;
-        var now = Describe(state) with { ObservedAt = before?.ObservedAt, Message = before?.Message };
+        var current = Describe(state) with { ObservedAt = before?.ObservedAt, Message = before?.Message };
         if (before is null)
-            return now with { ObservedAt = view.ObservedAt };
+            return current with { ObservedAt = view.ObservedAt };
         // Each status write triggers another reconcile, so values that change constantly are throttled.
-        var isIdle = Math.Max(now.LagSeconds ?? 0, before.LagSeconds ?? 0) <= IdleLagSeconds;
-        var isSame = now == (isIdle ? before with { LagSeconds = now.LagSeconds } : before);
+        var isIdle = Math.Max(current.LagSeconds ?? 0, before.LagSeconds ?? 0) <= IdleLagSeconds;
+        var isSame = current == (isIdle ? before with { LagSeconds = current.LagSeconds } : before);
         var isRecent =
-            WithoutProgress(now) == WithoutProgress(before) && view.ObservedAt - before.ObservedAt < RefreshInterval;
-        return isSame || isRecent ? before : now with { ObservedAt = view.ObservedAt };
+            WithoutProgress(current) == WithoutProgress(before)
+            && view.ObservedAt - before.ObservedAt < RefreshInterval;
+        return isSame || isRecent ? before : current with { ObservedAt = view.ObservedAt };
     }
 
     static StandbyStatus WithoutProgress(StandbyStatus status) =>
@@ -48,11 +49,9 @@ public static class StandbyReport
     static StandbyStatus Describe(ReplicationState state)
     {
         var link = state.Link;
-        var (copy, following) = (
-            link?.Phase == LinkPhase.Copying ? link : null,
-            link?.Phase == LinkPhase.Following ? link : null
-        );
-        return new()
+        var copy = link?.Phase == LinkPhase.Copying ? link : null;
+        var following = link?.Phase == LinkPhase.Following ? link : null;
+        return new StandbyStatus
         {
             Role = $"{state.Role}",
             Epoch = state.Epoch,
@@ -65,7 +64,7 @@ public static class StandbyReport
             Problem = (state.HasDiverged ? LinkProblemKind.Diverged : link?.Problem?.Kind)?.ToString(),
             DivergedAfter = state.DivergedAfter,
             LastFailover = state.Promotions.LastOrDefault(promotion => promotion.IsFailover) is { } failover
-                ? new()
+                ? new FailoverStatus
                 {
                     Epoch = failover.Epoch,
                     Time = failover.Time,

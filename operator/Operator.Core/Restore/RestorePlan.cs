@@ -145,7 +145,8 @@ static class RestorePlan
     /// </summary>
     public static string? CheckRecoveryWindow(RestoreSpec source, RestoreContext context)
     {
-        var (status, backup) = (context.Cluster!.Status!, context.Cluster.Spec.Backup);
+        var status = context.Cluster!.Status!;
+        var backup = context.Cluster.Spec.Backup;
         if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
             return null;
         if (

@@ -87,7 +87,8 @@ static class RestoreRules
         var next = MemberNumbers.Next(view);
         var mode = BootstrapMode.Existing(next, view.Namespace);
         var claim = DesiredStatefulSet.Member(view, next, mode, set: null).Spec.VolumeClaimTemplates[0];
-        (claim.Metadata.Name, claim.Metadata.NamespaceProperty) = (next.Claim, view.Namespace);
+        claim.Metadata.Name = next.Claim;
+        claim.Metadata.NamespaceProperty = view.Namespace;
         return claim;
     }
 

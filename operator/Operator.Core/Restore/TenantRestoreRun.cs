@@ -42,9 +42,9 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     {
         var status = restore.Status ?? new StoreRestoreStatus();
         if (status.IsFinished)
-            return new(status);
+            return new TenantRestoreRun(status);
         if (RestoreRun.StaleConfirmation(restore, status, cluster: null) is { } stale)
-            return new(RestoreRun.Fail(status, stale, now));
+            return new TenantRestoreRun(RestoreRun.Fail(status, stale, now));
         return status.IsInProgress ? Execute(restore, status, context.View, now) : Plan(restore, status, context, now);
     }
 
@@ -91,12 +91,14 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             ?? CheckIdle(restore, context)
             ?? RestorePlan.CheckNotInFuture(restore.Spec, now);
         if (blocker is not null)
-            return new(new StoreRestoreStatus { Phase = StoreRestoreStatus.Pending, Message = blocker });
+            return new TenantRestoreRun(
+                new StoreRestoreStatus { Phase = StoreRestoreStatus.Pending, Message = blocker }
+            );
         var confirmation = ConfirmationFor(restore, context.View!.Stored!);
         var isPlanned = status.Confirmation == confirmation;
         var planned = isPlanned ? status : new StoreRestoreStatus { Confirmation = confirmation, PlannedAt = now };
         if (restore.Spec.Confirm == confirmation)
-            return new(
+            return new TenantRestoreRun(
                 planned with
                 {
                     Phase = StoreRestoreStatus.Restoring,
@@ -105,20 +107,20 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
                 }
             );
         // A dry run reads all of the tenant's keys, so it is not repeated while the restore awaits confirmation.
-        return new(Prompt(restore, planned), isPlanned ? null : TenantRestoreCall.DryRun);
+        return new TenantRestoreRun(Prompt(restore, planned), isPlanned ? null : TenantRestoreCall.DryRun);
     }
 
     static TenantRestoreRun Execute(StoreRestore restore, StoreRestoreStatus status, TenantView? view, DateTime now)
     {
         if (CheckTenant(restore, view) is { } problem)
             return view is { Failure: not null, IsAllowed: not false }
-                ? new(status with { Message = problem })
+                ? new TenantRestoreRun(status with { Message = problem })
                 : Abandon(problem);
         var tenant = view!.Stored!;
         if (tenant.Operation is { } operation && operation.Token == restore.Metadata.Uid)
-            return new(Track(restore, status, operation, now));
+            return new TenantRestoreRun(Track(restore, status, operation, now));
         return status.Tenant?.PreviousRevision is null && restore.Spec.Confirm == ConfirmationFor(restore, tenant)
-            ? new(status, TenantRestoreCall.Start)
+            ? new TenantRestoreRun(status, TenantRestoreCall.Start)
             : Abandon($"another restore, import, move or deletion has changed {Subject(restore)}");
 
         TenantRestoreRun Abandon(string cause) =>
@@ -143,12 +145,17 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             _ => $"{Subject(restore)} has no tenant in the store; see its Ready condition",
         };
 
-    static string? CheckIdle(StoreRestore restore, TenantRestoreContext context) =>
-        context.OtherRestore is { } other ? $"waiting for StoreRestore {other} of {Subject(restore)} to finish"
-        : context.View!.Stored!.Phase != TenantPhase.Active
-        || context.View.Tenant.Status?.Move?.Phase is TenantMoveStatus.SwitchingOver or TenantMoveStatus.Canceling
+    static string? CheckIdle(StoreRestore restore, TenantRestoreContext context)
+    {
+        if (context.OtherRestore is { } other)
+            return $"waiting for StoreRestore {other} of {Subject(restore)} to finish";
+        var view = context.View!;
+        var mayBeFenced =
+            view.Tenant.Status?.Move?.Phase is TenantMoveStatus.SwitchingOver or TenantMoveStatus.Canceling;
+        return view.Stored!.Phase != TenantPhase.Active || mayBeFenced
             ? $"waiting for a restore, import, move or deletion of {Subject(restore)} to finish"
-        : null;
+            : null;
+    }
 
     static StoreRestoreStatus Prompt(StoreRestore restore, StoreRestoreStatus status)
     {
@@ -173,7 +180,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     {
         status = status with
         {
-            Tenant = (status.Tenant ?? new()) with
+            Tenant = (status.Tenant ?? new TenantRestoreStatus()) with
             {
                 Revision = operation.Revision,
                 ChangedKeys = operation.ChangedKeys,

@@ -58,7 +58,8 @@ static class AvailableCondition
 
     static ConditionValue WithoutQuorum(Diagnosis diagnosis)
     {
-        var (responding, members) = (diagnosis.View.Reports.Count, diagnosis.Members.Count);
+        var responding = diagnosis.View.Reports.Count;
+        var members = diagnosis.Members.Count;
         return ConditionValue.False(
             Reason.NoQuorum,
             responding < MemberList.Quorum(members)

@@ -12,7 +12,8 @@ static class ClusterProgress
     public static V1Condition? Condition(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
     {
         var view = diagnosis.View;
-        var (before, generation) = (view.Status.Conditions, view.Cluster.Metadata.Generation);
+        var before = view.Status.Conditions;
+        var generation = view.Cluster.Metadata.Generation;
         var causes = Causes(diagnosis, plan, ready, error).ToList();
         if (causes.Count == 0)
             return null;

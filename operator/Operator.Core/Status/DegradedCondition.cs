@@ -22,7 +22,8 @@ static class DegradedCondition
             return null;
         if (view.Membership is null)
             return AvailableCondition.Evaluate(diagnosis) with { Status = "True" };
-        var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
+        var ready = diagnosis.HealthyVoters.Count();
+        var voters = diagnosis.Voters.Count();
         var tolerance =
             $"{ready} members are ready, and {Math.Max(0, ready - MemberList.Quorum(voters))} more can fail without"
             + $" quorum loss";

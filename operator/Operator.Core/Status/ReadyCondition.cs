@@ -125,7 +125,8 @@ static class ReadyCondition
 
     static ConditionValue? Membership(Diagnosis diagnosis, Plan plan)
     {
-        var (count, ongoing) = (Count(diagnosis), Ongoing(diagnosis));
+        var count = Count(diagnosis);
+        var ongoing = Ongoing(diagnosis);
         if (diagnosis.Operation is { } operation && plan.Step is not (Step.FinishOperation or Step.FinishRemoval))
             return operation.Kind == Operations.Remove
                 ? NotReady(Reason.RemovingMember, $"{count}; removing {operation.Member}")

@@ -30,7 +30,8 @@ static class VolumeRules
     /// </summary>
     static Step? Recreate(StorageSpec desired, MemberHealth member)
     {
-        var (claim, pod) = (member.Claim!.Metadata, member.Pod);
+        var claim = member.Claim!.Metadata;
+        var pod = member.Pod;
         if (member.StatefulSet is { } set)
             return DiffersFromSpec(desired, set, member.Claim) && pod?.Spec?.NodeName is null or ""
                 ? new Step.DeleteStatefulSet(member.Name, set.Metadata.Uid)

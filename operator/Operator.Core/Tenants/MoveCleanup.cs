@@ -4,79 +4,84 @@ using Operator.Core.Replication;
 
 namespace Operator.Core.Tenants;
 
-/// <summary>Ends a move by removing the copy that does not serve the tenant.</summary>
+/// <summary>Completes or cancels a move by removing the copy that does not serve the tenant.</summary>
 /// <remarks>A complete copy is deleted only while the other cluster is observed to have the same data.</remarks>
 static class MoveCleanup
 {
     /// <summary>
-    /// How long the source keeps the tenant after the Service has changed. It is twice the usual DNS TTL. Until then,
-    /// a client with the old address is made to reconnect, instead of being denied as an unknown user.
+    /// How long the source keeps the tenant after the Service has changed. It is twice the usual DNS TTL. During
+    /// this period, the source makes a client with the old address reconnect. Afterward, it denies the client as an
+    /// unknown user.
     /// </summary>
     static readonly TimeSpan DrainPeriod = TimeSpan.FromMinutes(1);
 
-    /// <summary>Plans the time after the switch, in which <paramref name="host"/> is the target.</summary>
-    public static MovePlan Drain(TenantView host, TenantView source, TenantMoveStatus move)
+    /// <summary>Plans the cleanup of the source after a tenant has moved.</summary>
+    public static MovePlan Drain(TenantView target, TenantView source, TenantMoveStatus move)
     {
         if (source.IsGone)
-            return Completed(host, move);
-        if (host.Failure is { } unobserved)
+            return Completed(target, move);
+        if (target.Failure is { } unobserved)
             return unobserved;
-        if (!HasData(host))
-            return MovePlan.Urgent(Abandon(host, source));
-        if (host.Tenant.Metadata.DeletionTimestamp is null && host.IsAllowed == true)
+        if (!HasData(target))
+            return MovePlan.Urgent(Abandon(target, source));
+        if (target.Tenant.Metadata.DeletionTimestamp is null && target.IsAllowed == true)
         {
-            if (move.PhaseStartedAt is null && TenantObjects.EnsureService(host) is null)
-                return new MoveStep.WriteStatus(
-                    move.Target,
-                    move with
-                    {
-                        PhaseStartedAt = host.ObservedAt,
-                    },
-                    null,
-                    "waiting for clients to reconnect"
-                );
-            if (!(host.ObservedAt >= move.PhaseStartedAt + DrainPeriod))
+            if (move.PhaseStartedAt is null && TenantObjects.EnsureService(target) is null)
+            {
+                // The drain period starts once the Service points to the target.
+                var draining = move with { PhaseStartedAt = target.ObservedAt };
+                return new MoveStep.WriteStatus(move.Target, draining, Event: null, "waiting for clients to reconnect");
+            }
+
+            if (move.PhaseStartedAt is not { } startedAt || target.ObservedAt < startedAt + DrainPeriod)
                 return MovePolicy.Waiting($"waiting for clients to disconnect from StoreCluster {move.Source}");
         }
 
-        return source.Failure is { } failure
-            ? failure
-            : Remove(source, source.Stored?.Phase == TenantPhase.Moved) ?? Completed(host, move);
+        if (source.Failure is { } failure)
+            return failure;
+        return Remove(source, isObsolete: source.Stored?.Phase == TenantPhase.Moved) ?? Completed(target, move);
     }
 
-    /// <summary>Plans a cancellation. It never turns into a switch, so lifting the source's fence is safe.</summary>
+    /// <summary>
+    /// Plans the cancellation of a move. A canceled move is never committed, so it is safe to unfence the source.
+    /// </summary>
     public static MovePlan Cancel(TenantView source, TenantView target, TenantMoveStatus move)
     {
-        // A target that cannot reach the source would wait forever to lift the fence, so the operator lifts it.
+        // The target normally unfences the source. If it cannot reach the source, the cancellation is forced, and the
+        // operator unfences the source instead.
         if (target is { Stored.IsManaged: true, Link: { } link })
         {
             var isStuck = link is { Goal: LinkGoal.CancelMove, IsFencing: true, Problem: not null };
             if (link.Goal != LinkGoal.CancelMove || isStuck)
-                return MovePlan.Urgent(new MoveStep.Cancel(isStuck));
+                return MovePlan.Urgent(new MoveStep.Cancel(Force: isStuck));
         }
 
-        // Without a requested switchover, the fence belongs to a move that the operator does not manage.
+        // If this move has not requested a switchover, a manual move has fenced the source, and the fence must stay.
         if (move.Operation is not null && source.Stored is { IsManaged: true, Phase: TenantPhase.Moved })
             return MovePlan.Urgent(new MoveStep.Unfence());
         if ((target.Failure ?? source.Failure) is { } failure)
             return failure;
-        // The journal is kept, because the cluster could return from its volumes and fence the source again.
-        if (target.IsGone && source.Tenant is { Metadata.DeletionTimestamp: null } tenant && IsWanted(tenant, move))
+        // Keep status.move. A deleted target could be recreated from its volumes and fence the source again.
+        if (
+            target.IsGone
+            && source.Tenant is { Metadata.DeletionTimestamp: null } tenant
+            && IsStillRequested(tenant, move)
+        )
             return TenantPlanner.NotFound(target);
         if (target.Stored is { IsManaged: true, Phase: TenantPhase.Receiving })
             return Removing(target);
         var isPromoted = target.Stored is { WasReceived: true } copy && copy.IsCopyOf(move);
         if (isPromoted && !HasData(source))
             return Abandon(source, target);
-        return Remove(target, isPromoted)
-            ?? MovePlanner.End(source, "MoveCanceled", $"the move to StoreCluster {move.Target} was canceled");
+        return Remove(target, isObsolete: isPromoted)
+            ?? MovePlanner.Finish(source, "MoveCanceled", $"the move to StoreCluster {move.Target} was canceled");
     }
 
-    static bool IsWanted(StoreTenant tenant, TenantMoveStatus move) => tenant.DesiredCluster == move.Target;
+    static bool IsStillRequested(StoreTenant tenant, TenantMoveStatus move) => tenant.DesiredCluster == move.Target;
 
     /// <summary>
-    /// A switchover leaves an operation on both sides. A tenant without one was recreated empty after its cluster had
-    /// lost the data.
+    /// Returns whether the cluster has the tenant's data. A switchover records an operation in both clusters, so a
+    /// tenant without an operation was recreated empty after its cluster had lost the data.
     /// </summary>
     static bool HasData(TenantView view) =>
         view.Stored
@@ -109,10 +114,10 @@ static class MoveCleanup
         MovePolicy.Waiting($"deleting the tenant's copy in StoreCluster {other.ClusterRef}");
 
     static MoveStep.WriteStatus Completed(TenantView host, TenantMoveStatus move) =>
-        MovePlanner.End(host, "MoveCompleted", $"the tenant has moved to StoreCluster {move.Target}");
+        MovePlanner.Finish(host, "MoveCompleted", $"the tenant has moved to StoreCluster {move.Target}");
 
     static MoveStep.WriteStatus Abandon(TenantView host, TenantView other) =>
-        MovePlanner.End(
+        MovePlanner.Finish(
             host,
             MoveStep.WriteStatus.Abandoned,
             $"StoreCluster {host.ClusterRef} has lost the tenant, so its copy in {other.ClusterRef} is retained"

@@ -16,7 +16,7 @@ public static class MovePolicy
     public static bool Trusts(StoreCluster cluster, string @namespace) =>
         @namespace == cluster.Namespace() || cluster.Spec.Tenants?.MoveNamespaces?.Contains(@namespace) == true;
 
-    /// <summary>Checks the permissions whose withdrawal cancels a move.</summary>
+    /// <summary>Checks that both clusters allow the move. A running move is canceled if this check fails.</summary>
     internal static ConditionValue? CheckPermission(TenantView source, TenantView target) =>
         source.IsAllowed == false ? TenantPlanner.NotAllowed(source)
         : target.IsAllowed == false ? TenantPlanner.NotAllowed(target)
@@ -44,14 +44,16 @@ public static class MovePolicy
             : null;
 
         ConditionValue? CheckLimits(LimitValues? limits) =>
-            TenantPolicy.CheckLimits(limits ?? new(), target.Cluster!.Spec.Tenants, target.Defaults);
+            TenantPolicy.CheckLimits(limits ?? new LimitValues(), target.Cluster!.Spec.Tenants, target.Defaults);
     }
 
     internal static ConditionValue? CheckObserved(TenantView view) =>
         view.Failure ?? (view.Cluster is null ? TenantPlanner.NotFound(view) : null);
 
-    /// <summary>Checks that the move would replace nothing at the target but a copy that has moved away.</summary>
-    internal static ConditionValue? CheckVacant(TenantView target) =>
+    /// <summary>
+    /// Checks that the target has no tenant with this name. A copy from this move or an earlier one may be replaced.
+    /// </summary>
+    internal static ConditionValue? CheckNoConflict(TenantView target) =>
         target switch
         {
             { Stored: { IsManaged: true, Phase: TenantPhase.Deleting } } => Waiting(
@@ -63,7 +65,7 @@ public static class MovePolicy
                     $"StoreCluster {target.ClusterRef} already has a tenant {target.Tenant.StoreName}; have its"
                         + " administrator delete that tenant, or revert spec.clusterRef"
                 ),
-            { CASecret: { } ca } when !TenantCA.IsOwn(target, ca) => TenantPlanner.Foreign(ca),
+            { CASecret: { } ca } when !TenantCA.IsOwn(target, ca) => TenantPlanner.OwnershipConflict(ca),
             _ => null,
         };
 

@@ -11,7 +11,7 @@ public abstract record MoveStep(string Description) : TenantStep(Description)
     public sealed record WriteStatus(TenantClusterReference Host, TenantMoveStatus? Move, string? Event, string Message)
         : MoveStep(Message)
     {
-        /// <summary>The only event that is a warning.</summary>
+        /// <summary>The reason of the only event of a move that has the type Warning.</summary>
         public const string Abandoned = "MoveAbandoned";
     }
 
@@ -20,7 +20,7 @@ public abstract record MoveStep(string Description) : TenantStep(Description)
 
     public sealed record SwitchOver() : MoveStep("requesting the switchover");
 
-    /// <param name="Force">Whether the target gives up on lifting the source's fence.</param>
+    /// <param name="Force">Whether the target removes its link even if it cannot unfence the source.</param>
     public sealed record Cancel(bool Force) : MoveStep("stopping the replication");
 
     public sealed record Unfence() : MoveStep("resuming the tenant at the source");
@@ -40,9 +40,11 @@ sealed record MovePlan(TenantStep? Step = null, ConditionValue? Progress = null)
     /// </summary>
     public bool IsUrgent { get; init; }
 
+    public static readonly MovePlan None = new();
+
     public static MovePlan Urgent(TenantStep step) => new(step) { IsUrgent = true };
 
     public static implicit operator MovePlan(TenantStep step) => new(step);
 
-    public static implicit operator MovePlan(ConditionValue progress) => new(null, progress);
+    public static implicit operator MovePlan(ConditionValue progress) => new(Step: null, progress);
 }

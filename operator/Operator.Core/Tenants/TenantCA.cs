@@ -29,11 +29,17 @@ static class TenantCA
             CertificateAuthority.Read(view.CASecret) is not { Current.KeyPem: not null } ca
             || now < ca.Current.NotBefore
         )
-            return Create(view, created => Secret(view, new(created, Next: null, Previous: null), server: null));
+            return Create(view, created =>
+                Secret(view, new CertificateAuthority(created, Next: null, Previous: null), server: null)
+            );
         if (ca.Next is null && now >= ca.Current.RenewAt)
             return Create(view, created => Secret(view, ca with { Next = created }, pair));
         if (ca.Next is { } next && now >= next.IssuedAt + (ca.Current.NotAfter - next.IssuedAt) / 2)
-            return new TenantStep.Write(Secret(view, new(next, Next: null, Previous: ca.Current), pair));
+        {
+            var rotated = new CertificateAuthority(next, Next: null, Previous: ca.Current);
+            return new TenantStep.Write(Secret(view, rotated, pair));
+        }
+
         if (now >= ca.Previous?.NotAfter)
             ca = ca with { Previous = null };
         var names = TenantNames.ServerNames(view.Tenant, view.ClusterDomain);
@@ -41,7 +47,9 @@ static class TenantCA
             ?? TenantObjects.Ensure(Secret(view, ca, pair), view.CASecret);
     }
 
-    /// <summary>Returns the step that gives a move's target the source's CA, or <c>null</c> if it has it.</summary>
+    /// <summary>
+    /// Returns the step that copies the CA to the target of a move, or <c>null</c> if there is nothing to copy.
+    /// </summary>
     public static TenantStep? Copy(TenantView source, TenantView target)
     {
         if (source.CASecret is not { } original || CertificateAuthority.Read(original) is not { } ca)
@@ -60,7 +68,7 @@ static class TenantCA
         Certificate? leaf,
         string commonName,
         IReadOnlyList<string> names,
-        Func<KeyPair, V1Secret> store
+        Func<KeyPair, V1Secret> buildSecret
     ) =>
         leaf?.CommonName == commonName && CertificateRules.FindProblem(leaf, ca.Current, names, view.ObservedAt) is null
             ? null
@@ -69,14 +77,14 @@ static class TenantCA
                 commonName,
                 names,
                 Lifetime.ForLeaf(view.Cluster!.Spec, TlsSide.Client),
-                store
+                buildSecret
             );
 
     static KeyPair? ServerKeyPair(V1Secret? secret) =>
         CertificateSecret.Leaf(secret) is { KeyPem: { } key } server ? new KeyPair(server.Pem, key) : null;
 
-    static TenantStep.CreateCA Create(TenantView view, Func<Certificate, V1Secret> store) =>
-        new("StoreTenant CA", Lifetime.ForCA(view.Cluster!.Spec, TlsSide.Client), store);
+    static TenantStep.CreateCA Create(TenantView view, Func<Certificate, V1Secret> buildSecret) =>
+        new("StoreTenant CA", Lifetime.ForCA(view.Cluster!.Spec, TlsSide.Client), buildSecret);
 
     static V1Secret Secret(TenantView view, CertificateAuthority ca, KeyPair? server)
     {

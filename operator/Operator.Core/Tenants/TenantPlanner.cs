@@ -11,11 +11,12 @@ public static class TenantPlanner
 {
     public static TenantPlan Decide(TenantView view)
     {
-        var (plan, move) = (Maintain(view), MovePlanner.Decide(view));
+        var plan = Maintain(view);
+        var move = MovePlanner.Decide(view);
         return plan.Step is null || move.IsUrgent ? plan with { Step = move.Step, Move = move.Progress } : plan;
     }
 
-    /// <summary>Plans the tenant in the cluster that serves it.</summary>
+    /// <summary>Plans the next step in the cluster that serves the tenant, regardless of any move.</summary>
     static TenantPlan Maintain(TenantView view)
     {
         var tenant = view.Tenant;
@@ -23,7 +24,7 @@ public static class TenantPlanner
         var deletesData = tenant.Spec.DeletionPolicy == StoreTenantSpec.Delete;
         var move = tenant.Status?.Move;
         if (hasFinalizer && !deletesData && tenant.OtherCluster is null)
-            return new TenantStep.SetFinalizer(false);
+            return new TenantStep.SetFinalizer(IsPresent: false);
         if (tenant.Metadata.DeletionTimestamp is not null)
             return move is null
                 ? Finalize(view)
@@ -39,12 +40,14 @@ public static class TenantPlanner
         if (view.Stored is null && (excess ?? TenantPolicy.CheckCount(view)) is { } rejected)
             return rejected;
         if (deletesData && !hasFinalizer)
-            return new TenantStep.SetFinalizer(true);
+            return new TenantStep.SetFinalizer(IsPresent: true);
         if (tenant.Status?.ClusterRef is null)
             return new MoveStep.WriteStatus(view.ClusterRef, Move: null, Event: null, "recording the tenant's cluster");
-        // The target of a move has checked the current limits, and would replicate a change without another check.
-        var isFrozen = excess is not null || move?.Phase == TenantMoveStatus.SwitchingOver;
-        if (Provision(view, isFrozen ? view.Stored?.Limits ?? requested : requested) is { } step)
+        // The limits also stay unchanged during a switchover. The target has validated the current limits, and would
+        // replicate new ones without validating them.
+        var keepsLimits = excess is not null || move?.Phase == TenantMoveStatus.SwitchingOver;
+        var limits = keepsLimits && view.Stored is { } stored ? stored.Limits : requested;
+        if (Provision(view, limits) is { } step)
             return step;
         return excess ?? Readiness(view);
     }
@@ -54,14 +57,12 @@ public static class TenantPlanner
         if (view.Cluster is null)
             return view.Failure ?? NotFound(view);
         // The cluster's configuration is not disclosed unless the namespace is known to be allowed.
-        return (view.IsAllowed == true ? TenantPolicy.CheckCluster(view.Cluster) : null)
-            ?? view.Failure
-            ?? FindConflict(view)
-            ?? (
-                view.Stored?.Phase is TenantPhase.Deleting or TenantPhase.Receiving or TenantPhase.Moved
-                    ? Readiness(view)
-                    : null
-            );
+        if (view.IsAllowed == true && TenantPolicy.CheckCluster(view.Cluster) is { } unsupported)
+            return unsupported;
+        if ((view.Failure ?? FindConflict(view)) is { } problem)
+            return problem;
+        var isInactive = view.Stored?.Phase is TenantPhase.Deleting or TenantPhase.Receiving or TenantPhase.Moved;
+        return isInactive ? Readiness(view) : null;
     }
 
     static ConditionValue? FindConflict(TenantView view)
@@ -81,10 +82,10 @@ public static class TenantPlanner
         IKubernetesObject<V1ObjectMeta>?[] objects = [view.Service, .. view.Secrets];
         var foreign = objects.FirstOrDefault(live => live is not null && !TenantObjects.BelongsTo(tenant, live))
             ?? (view.CASecret is { } ca && !TenantCA.IsOwn(view, ca) ? ca : null);
-        return foreign is null ? null : Foreign(foreign);
+        return foreign is null ? null : OwnershipConflict(foreign);
     }
 
-    internal static ConditionValue Foreign(IKubernetesObject<V1ObjectMeta> live) =>
+    internal static ConditionValue OwnershipConflict(IKubernetesObject<V1ObjectMeta> live) =>
         ConditionValue.False(
             Reason.ResourceConflict,
             $"{live.Kind} {live.Namespace()}/{live.Name()} exists, but the operator did not create it for this"
@@ -100,15 +101,19 @@ public static class TenantPlanner
     {
         if (view.Stored is not { } stored)
             return new TenantStep.Create(limits);
-        if ((Revoke(view, view.User) ?? TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step)
+        if (
+            (Revoke(view, keep: view.User) ?? TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step
+        )
             return step;
-        var (ca, server) = (CertificateAuthority.Read(view.CASecret)!, CertificateSecret.Leaf(view.CASecret)!);
+        var ca = CertificateAuthority.Read(view.CASecret)!;
+        var server = CertificateSecret.Leaf(view.CASecret)!;
         var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle);
         if (stored.Limits != limits || stored.Tls != tls)
             return new TenantStep.Save(limits, tls, server.KeyPem!);
         if (TenantSecrets.Reconcile(view, ca) is { } write)
             return write;
-        var (isNew, version) = (!stored.Users.Contains(view.User), TenantSecrets.PasswordVersion(view));
+        var isNew = !stored.Users.Contains(view.User);
+        var version = TenantSecrets.PasswordVersion(view);
         return isNew || (view.UsesPassword && version != view.Tenant.Status?.PasswordVersion)
             ? new TenantStep.SaveUser(isNew, view.User, TenantSecrets.PasswordOf(view), version)
             : null;
@@ -121,7 +126,7 @@ public static class TenantPlanner
     static TenantPlan Finalize(TenantView view)
     {
         if (view.IsAllowed == false || view.Tenant.Spec.DeletionPolicy != StoreTenantSpec.Delete)
-            return new TenantStep.SetFinalizer(false);
+            return new TenantStep.SetFinalizer(IsPresent: false);
         if (view.Failure is { } failure)
             return failure with
             {
@@ -133,7 +138,7 @@ public static class TenantPlanner
                 : Revoke(view, keep: null) ?? (TenantStep)new TenantStep.DeleteData();
         return view.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(view, ca)
             ? new TenantStep.Delete(ca)
-            : new TenantStep.SetFinalizer(false);
+            : new TenantStep.SetFinalizer(IsPresent: false);
     }
 
     static TenantStep.DeleteUser? Revoke(TenantView view, string? keep) =>

@@ -43,7 +43,9 @@ public static class TenantPolicy
     public static ConditionValue? CheckLimits(LimitValues requested, TenantsSpec? spec, LimitValues defaults)
     {
         // Without any quota setting, a tenant may request as much as a private etcd provides by default.
-        var max = LimitValues.Of(spec?.MaxQuota ?? spec?.DefaultQuota ?? new("2Gi"), spec?.MaxLimits).Or(defaults);
+        var max = LimitValues
+            .Of(spec?.MaxQuota ?? spec?.DefaultQuota ?? new Quantity("2Gi"), spec?.MaxLimits)
+            .Or(defaults);
         return Check("quota", requested.QuotaBytes, max.QuotaBytes, ByteSize.Format)
             ?? Check("limits.leases", requested.Leases, max.Leases)
             ?? Check("limits.watches", requested.Watches, max.Watches)
@@ -65,7 +67,7 @@ public static class TenantPolicy
 
     /// <summary>Returns why the namespace cannot get another tenant, or <c>null</c> if it can.</summary>
     internal static ConditionValue? CheckCount(TenantView view) =>
-        MaxTenants(view.Cluster!, view.Tenant.Namespace()) is { } max && view.TenantsAhead >= max
+        MaxTenants(view.Cluster!, view.Tenant.Namespace()) is { } max && view.PrecedingTenants >= max
             ? ConditionValue.False(
                 TenantReasons.TooManyTenants,
                 $"the namespace has reached the cluster's maximum of {max} tenants, including retained ones; delete a"

@@ -30,7 +30,7 @@ public sealed record TenantRecord(string Name, string Owner)
     public long EffectiveQuota { get; init; }
 
     /// <summary>The tenant's TLS endpoint. Its certificates are empty in a list of tenants.</summary>
-    public TenantTls Tls { get; init; } = new("", "", "");
+    public TenantTls Tls { get; init; } = new(ServerNames: "", CertificatePem: "", ClientCAPem: "");
 
     public long UsedBytes { get; init; }
     public long Keys { get; init; }
@@ -94,7 +94,7 @@ public sealed record LimitValues(
             Bytes(limits?.WriteBytesPerSecond)
         );
 
-    /// <summary>Returns these values, and those of <paramref name="fallback"/> for the ones that are 0.</summary>
+    /// <summary>Replaces each value that is 0 with the value from <paramref name="fallback"/>.</summary>
     public LimitValues Or(LimitValues fallback)
     {
         long Choose(Func<LimitValues, long> limit) => limit(this) == 0 ? limit(fallback) : limit(this);

@@ -8,20 +8,22 @@ namespace Operator.Core.Tenants;
 /// <summary>Builds the status of a StoreTenant.</summary>
 public static class TenantReport
 {
-    /// <summary>The minimum age at which the reported usage is replaced after a change of more than 5%.</summary>
+    /// <summary>How often the usage is updated if it has changed by more than 5%.</summary>
     static readonly TimeSpan LargeChangeInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>The age at which the reported usage is replaced after any change.</summary>
+    /// <summary>How often the usage is updated after smaller changes.</summary>
     static readonly TimeSpan SmallChangeInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>The age at which the progress of a move is replaced.</summary>
+    /// <summary>How often the progress of a move is updated.</summary>
     static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
     /// <param name="move">What a move is waiting for. The tenant is usually ready in the meantime.</param>
     public static StoreTenantStatus Build(TenantView view, ConditionValue ready, ConditionValue? move = null)
     {
-        var (tenant, now) = (view.Tenant, view.ObservedAt);
-        var (before, generation) = (tenant.Status ?? new(), tenant.Metadata.Generation);
+        var tenant = view.Tenant;
+        var now = view.ObservedAt;
+        var before = tenant.Status ?? new StoreTenantStatus();
+        var generation = tenant.Metadata.Generation;
         var stored = view is { IsAllowed: true, Stored.IsManaged: true } ? view.Stored : null;
         // The last known values are kept while the store cannot be read.
         var status =

@@ -17,26 +17,33 @@ public static class TenantSecrets
         Opaque = "Opaque",
         PasswordEntry = "password";
 
-    /// <summary>The names and keys of a format.</summary>
-    /// <param name="Identity">The key of the certificate or user name.</param>
-    /// <param name="Proof">The key of the private key or password.</param>
+    /// <summary>The Secrets of a format, and the keys of their entries.</summary>
+    /// <param name="IdentityEntry">The key of the certificate or user name.</param>
+    /// <param name="CredentialEntry">The key of the private key or password.</param>
     /// <param name="CASecret">The Secret that contains the CA, if it is separate.</param>
-    sealed record Layout(string Secret, string Type, string Identity, string Proof, string CA, string? CASecret = null);
+    sealed record Layout(
+        string Secret,
+        string Type,
+        string IdentityEntry,
+        string CredentialEntry,
+        string CAEntry,
+        string? CASecret = null
+    );
 
     static Layout LayoutOf(TenantSecretSpec spec) =>
         spec.Format switch
         {
-            EtcdClient => new(spec.Name, Opaque, "etcd-client.crt", "etcd-client.key", "etcd-client-ca.crt"),
-            Password => new(spec.Name, Opaque, "username", PasswordEntry, CAEntry),
-            ClusterApi => new(
-                $"{spec.Name}-apiserver-etcd-client",
-                TlsType,
-                CertificateEntry,
-                KeyEntry,
-                CertificateEntry,
-                $"{spec.Name}-etcd"
+            EtcdClient => new Layout(spec.Name, Opaque, "etcd-client.crt", "etcd-client.key", "etcd-client-ca.crt"),
+            Password => new Layout(spec.Name, Opaque, "username", PasswordEntry, CAEntry),
+            ClusterApi => new Layout(
+                Secret: $"{spec.Name}-apiserver-etcd-client",
+                Type: TlsType,
+                IdentityEntry: CertificateEntry,
+                CredentialEntry: KeyEntry,
+                CAEntry: CertificateEntry,
+                CASecret: $"{spec.Name}-etcd"
             ),
-            _ => new(spec.Name, TlsType, CertificateEntry, KeyEntry, CAEntry),
+            _ => new Layout(spec.Name, TlsType, CertificateEntry, KeyEntry, CAEntry),
         };
 
     /// <summary>Returns the names of the Secrets in the StoreTenant's namespace.</summary>
@@ -48,24 +55,26 @@ public static class TenantSecrets
     {
         var layout = LayoutOf(view.Tenant.Spec.Secret);
         // The type of a Secret is immutable. It differs if an earlier StoreTenant used another format.
-        if (
-            view.Secrets.FirstOrDefault(one => one.Type != (one.Name() == layout.Secret ? layout.Type : Opaque)) is
-            { } old
-        )
+        bool HasWrongType(V1Secret secret) => secret.Type != (secret.Name() == layout.Secret ? layout.Type : Opaque);
+        if (view.Secrets.FirstOrDefault(HasWrongType) is { } old)
             return new TenantStep.Delete(old);
         if (layout.CASecret is { } name)
         {
-            var trust = Build(view, name, Opaque, new() { [layout.CA] = ca.Bundle });
+            var trust = Build(view, name, Opaque, new() { [layout.CAEntry] = ca.Bundle });
             if (TenantObjects.Ensure(trust, view.Secret(name)) is { } write)
                 return write;
         }
 
         var live = view.Secret(layout.Secret);
-        V1Secret Credentials(string identity, string proof)
+        V1Secret Credentials(string identity, string credential)
         {
-            var entries = new Dictionary<string, string?> { [layout.Identity] = identity, [layout.Proof] = proof };
+            var entries = new Dictionary<string, string?>
+            {
+                [layout.IdentityEntry] = identity,
+                [layout.CredentialEntry] = credential,
+            };
             if (layout.CASecret is null)
-                entries[layout.CA] = ca.Bundle;
+                entries[layout.CAEntry] = ca.Bundle;
             return Build(view, layout.Secret, layout.Type, entries);
         }
 
@@ -73,7 +82,7 @@ public static class TenantSecrets
             return PasswordOf(view) is { } password
                 ? TenantObjects.Ensure(Credentials(view.User, password), live)
                 : new TenantStep.CreatePassword(created => Credentials(view.User, created));
-        var leaf = Certificate.Read(live, layout.Identity, layout.Proof);
+        var leaf = Certificate.Read(live, layout.IdentityEntry, layout.CredentialEntry);
         return TenantCA.Issue(view, ca, leaf, view.User, [], issued => Credentials(issued.Pem, issued.KeyPem))
             ?? TenantObjects.Ensure(Credentials(leaf!.Pem, leaf.KeyPem!), live);
     }
@@ -83,8 +92,8 @@ public static class TenantSecrets
         view.UsesPassword ? OwnedSecret.Text(view.Secret(view.Tenant.Spec.Secret.Name), PasswordEntry) : null;
 
     /// <summary>
-    /// Returns a value that changes whenever the store may have another password than the Secret. That is the case if
-    /// the Secret was written, or if the cluster was restored and thereby got a new ID.
+    /// Returns a value that changes whenever the store may have a different password from the Secret. That is the case
+    /// if the Secret was written, or if the cluster was restored and thereby got a new ID.
     /// </summary>
     internal static string? PasswordVersion(TenantView view) =>
         view.UsesPassword

@@ -24,21 +24,25 @@ public abstract record TenantStep(string Description)
     public sealed record Delete(IKubernetesObject<V1ObjectMeta> Object)
         : TenantStep($"deleting {Object.Kind} {Object.Name()}");
 
-    /// <summary>Creates a CA and writes the Secret that <paramref name="Store"/> builds for it.</summary>
-    public sealed record CreateCA(string Name, TimeSpan Validity, Func<Certificate, V1Secret> Store)
+    /// <summary>Creates a CA and writes the Secret that <paramref name="BuildSecret"/> returns for it.</summary>
+    public sealed record CreateCA(string Name, TimeSpan Validity, Func<Certificate, V1Secret> BuildSecret)
         : TenantStep("creating a CA");
 
-    /// <summary>Issues a certificate and writes the Secret that <paramref name="Store"/> builds for it.</summary>
+    /// <summary>
+    /// Issues a certificate and writes the Secret that <paramref name="BuildSecret"/> returns for it.
+    /// </summary>
     public sealed record Issue(
         Certificate Signer,
         string CommonName,
         IReadOnlyList<string> Names,
         TimeSpan Validity,
-        Func<KeyPair, V1Secret> Store
+        Func<KeyPair, V1Secret> BuildSecret
     ) : TenantStep($"issuing a certificate for {CommonName}");
 
-    /// <summary>Generates a password and writes the Secret that <paramref name="Store"/> builds for it.</summary>
-    public sealed record CreatePassword(Func<string, V1Secret> Store) : TenantStep("generating a password");
+    /// <summary>
+    /// Generates a password and writes the Secret that <paramref name="BuildSecret"/> returns for it.
+    /// </summary>
+    public sealed record CreatePassword(Func<string, V1Secret> BuildSecret) : TenantStep("generating a password");
 
     /// <summary>Creates the tenant in the store, without an endpoint or users.</summary>
     public sealed record Create(LimitValues Limits) : TenantStep("creating the tenant");
@@ -70,7 +74,7 @@ public sealed record TenantPlan(TenantStep? Step, ConditionValue? Ready)
     /// <summary>What a move is waiting for. If there is also a step, that step is retried until this clears.</summary>
     public ConditionValue? Move { get; init; }
 
-    public static implicit operator TenantPlan(TenantStep step) => new(step, null);
+    public static implicit operator TenantPlan(TenantStep step) => new(step, Ready: null);
 
-    public static implicit operator TenantPlan(ConditionValue ready) => new(null, ready);
+    public static implicit operator TenantPlan(ConditionValue ready) => new(Step: null, ready);
 }

@@ -37,7 +37,8 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     public StoreCluster? Cluster { get; init; }
 
     /// <summary>
-    /// Whether the cluster allows the tenant's namespace, or <c>null</c> if <see cref="Failure"/> left that open.
+    /// Whether the cluster allows the tenant's namespace, or <c>null</c> if the observation failed before this was
+    /// known.
     /// </summary>
     public bool? IsAllowed { get; init; }
 
@@ -57,7 +58,7 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     /// The number of the namespace's tenants that exist or were requested earlier. They are counted only up to the
     /// cluster's maximum, and only if <see cref="Stored"/> is <c>null</c>.
     /// </summary>
-    public int TenantsAhead { get; init; }
+    public int PrecedingTenants { get; init; }
 
     public V1Service? Service { get; init; }
 

@@ -15,7 +15,10 @@ sealed class TenantsFeature : Feature
             yield return "spec.auth cannot be removed while the store has tenants; delete the tenants first";
         else if (spec.Tenants?.RoleTenants == true && !spec.IsAuthRequested)
             yield return "spec.tenants.roleTenants requires spec.auth; add spec.auth or remove roleTenants";
-        if (TenantPolicy.CheckLimits(ClusterSettings.Of(spec.Tenants).Defaults, spec.Tenants, new()) is not null)
+        if (
+            TenantPolicy.CheckLimits(ClusterSettings.Of(spec.Tenants).Defaults, spec.Tenants, new LimitValues())
+            is not null
+        )
             yield return "spec.tenants.defaultQuota or defaultLimits exceeds maxQuota or maxLimits; lower the default"
                 + " or raise the maximum";
     }
@@ -37,7 +40,7 @@ sealed class TenantsFeature : Feature
                 Overcommitted = observed.CommittedBytes > observed.ClusterQuotaBytes ? true : null,
                 SettingsManaged = view.Spec.Tenants is not null || TenantRules.HasPendingSettings(view) ? true : null,
             }
-            : view.Status.Tenants ?? new();
+            : view.Status.Tenants ?? new TenantsStatus();
         var isRelevant =
             view.Spec.Tenants is not null
             || (view.Spec.IsAuthRequested && status is { Count: > 0 } or { SettingsManaged: true });

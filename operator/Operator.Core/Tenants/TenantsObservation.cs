@@ -13,6 +13,6 @@ public sealed record TenantsObservation(ClusterSettings Settings, LimitValues Ef
 
     public long ClusterQuotaBytes { get; init; }
 
-    /// <summary>Some of the operator's users that no StoreTenant entitles to access anymore.</summary>
+    /// <summary>Users that the operator created and must now delete. One scan may not find all of them.</summary>
     public IReadOnlyList<string> OrphanedUsers { get; init; } = [];
 }

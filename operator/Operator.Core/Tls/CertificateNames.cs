@@ -46,7 +46,9 @@ public static class CertificateNames
     /// </summary>
     public static IReadOnlyList<string> ForMember(ClusterView view, MemberName member, TlsSide side)
     {
-        var (cluster, name, ns) = (view.Cluster, view.Name, view.Namespace);
+        var cluster = view.Cluster;
+        var name = view.Name;
+        var ns = view.Namespace;
         var host = member.Host(ns);
         if (side == TlsSide.Peer)
             return

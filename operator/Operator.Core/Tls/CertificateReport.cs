@@ -44,7 +44,8 @@ static class CertificateReport
 
     static IEnumerable<CertificateStatus?> Certificates(Diagnosis diagnosis, TlsSide side)
     {
-        var (view, issuer) = (diagnosis.View, diagnosis.View.Spec.Issuer(side));
+        var view = diagnosis.View;
+        var issuer = diagnosis.View.Spec.Issuer(side);
         if (issuer.Provided is not null)
             return ProvidedCertificates
                 .Names(issuer, side)

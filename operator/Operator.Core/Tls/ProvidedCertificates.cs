@@ -31,7 +31,8 @@ public static class ProvidedCertificates
     internal static (Reason Reason, string Message)? FindProblem(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        var (issuer, path) = (view.Spec.Issuer(side), $"spec.tls.{side.ToName()}.issuer.provided");
+        var issuer = view.Spec.Issuer(side);
+        var path = $"spec.tls.{side.ToName()}.issuer.provided";
         foreach (var name in Names(issuer, side))
         {
             if (!view.Tls.ExternalSecrets.TryGetValue(name, out var secret))

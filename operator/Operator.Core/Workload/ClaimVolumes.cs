@@ -14,10 +14,8 @@ static class ClaimVolumes
     /// </summary>
     public static void MountOnce(V1PodSpec pod)
     {
-        var (first, second) = (
-            new Dictionary<string, string>(StringComparer.Ordinal),
-            new Dictionary<string, string>(StringComparer.Ordinal)
-        );
+        var first = new Dictionary<string, string>(StringComparer.Ordinal);
+        var second = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var volume in pod.Volumes)
             if (volume.PersistentVolumeClaim is { ClaimName: var claim } && !first.TryAdd(claim, volume.Name))
                 second.Add(volume.Name, first[claim]);

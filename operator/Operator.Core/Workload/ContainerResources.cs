@@ -79,10 +79,8 @@ public static class ContainerResources
         params (string Name, ResourceQuantity Request, ResourceQuantity? Limit)[] defaults
     )
     {
-        var (requests, limits) = (
-            Quantities(spec?.Requests, template?.Requests),
-            Quantities(spec?.Limits, template?.Limits)
-        );
+        var requests = Quantities(spec?.Requests, template?.Requests);
+        var limits = Quantities(spec?.Limits, template?.Limits);
         foreach (var (name, request, limit) in defaults)
             if (!limits.ContainsKey(name) && requests.TryAdd(name, request) && limit is not null)
                 limits[name] = limit;

@@ -113,7 +113,8 @@ public static class MemberStatefulSet
 
     static string TemplateFingerprint(PodBuilder pod)
     {
-        var (spec, added) = (pod.Cluster.Spec, InheritedMetadata.ForPods(pod.Cluster.Spec));
+        var spec = pod.Cluster.Spec;
+        var added = InheritedMetadata.ForPods(pod.Cluster.Spec);
         var metadata = new V1ObjectMeta
         {
             Labels = UserLabels.Normalize(added?.Labels),
@@ -191,7 +192,8 @@ public static class MemberStatefulSet
 
     static List<string> Arguments(StoreCluster cluster, MemberName member, BootstrapMode mode, string clusterToken)
     {
-        var (ns, client) = (cluster.Metadata.NamespaceProperty, ClientModes.Scheme(cluster.Spec.Tls.Client.Mode));
+        var ns = cluster.Metadata.NamespaceProperty;
+        var client = ClientModes.Scheme(cluster.Spec.Tls.Client.Mode);
         return
         [
             $"--name={member}",
@@ -246,10 +248,12 @@ public static class MemberStatefulSet
         V1StatefulSet? live
     )
     {
-        var (storage, existing) = (cluster.Spec.Storage, live?.Spec.VolumeClaimTemplates is [var only] ? only : null);
+        var storage = cluster.Spec.Storage;
+        var existing = live?.Spec.VolumeClaimTemplates is [var only] ? only : null;
         var identity = VolumeIdentity.Of(cluster, clusterToken).ToAnnotations().Where(entry => entry.Value is not null);
         // If the sizes are equal, use the spec's notation, because a different notation would change the fingerprint.
-        var (desired, current) = (storage.Size.ToResourceQuantity(), existing?.Spec.Resources.Requests["storage"]);
+        var desired = storage.Size.ToResourceQuantity();
+        var current = existing?.Spec.Resources.Requests["storage"];
         var size = current is null || current.ToDecimal() == desired.ToDecimal() ? desired : current;
         return new()
         {

@@ -29,7 +29,8 @@ public sealed record PodDryRun(string Template, Decision.Decline? Rejection, Dat
     /// </summary>
     internal static Decision? Check(ClusterView view, MemberHealth member, V1StatefulSet rendered)
     {
-        var (template, old) = (rendered.Spec.Template.Metadata.Annotations[Annotations.TemplateHash], member.Pod!);
+        var template = rendered.Spec.Template.Metadata.Annotations[Annotations.TemplateHash];
+        var old = member.Pod!;
         return
             view.Observed<PodDryRun>() is { } result
             && result.Template == template
@@ -47,7 +48,8 @@ public sealed record PodDryRun(string Template, Decision.Decline? Rejection, Dat
     /// </summary>
     static V1PodSpec Admitted(MemberHealth member, V1PodSpec spec)
     {
-        var (old, template) = (member.Pod!.Spec, member.StatefulSet!.Spec.Template.Spec);
+        var old = member.Pod!.Spec;
+        var template = member.StatefulSet!.Spec.Template.Spec;
         IEnumerable<V1Container> Injected(Func<V1PodSpec, IList<V1Container>?> list) =>
             member.CurrentTemplate == member.RunningTemplate
                 ? (list(old) ?? []).ExceptBy(
@@ -65,7 +67,8 @@ public sealed record PodDryRun(string Template, Decision.Decline? Rejection, Dat
     /// <summary>Builds the pod as the StatefulSet controller would create it.</summary>
     internal static V1Pod Pod(V1StatefulSet rendered)
     {
-        var (name, template) = ($"{rendered.Metadata.Name}-0", rendered.Spec.Template);
+        var name = $"{rendered.Metadata.Name}-0";
+        var template = rendered.Spec.Template;
         var spec = KubernetesJson.Deserialize<V1PodSpec>(KubernetesJson.Serialize(template.Spec));
         var data = new V1PersistentVolumeClaimVolumeSource { ClaimName = $"data-{name}" };
         spec.Volumes = [.. spec.Volumes, new V1Volume { Name = "data", PersistentVolumeClaim = data }];

@@ -87,7 +87,8 @@ public static class PodQuota
         decimal EffectiveAmount(V1Container container) => DeclaredAmount(container.Resources) ?? fallback ?? 0;
 
         // Init containers run one at a time, alongside the native sidecars that precede them.
-        var (sidecars, peak) = (0m, 0m);
+        var sidecars = 0m;
+        var peak = 0m;
         foreach (var init in pod.InitContainers ?? [])
         {
             peak = Math.Max(peak, sidecars + EffectiveAmount(init));

@@ -41,7 +41,7 @@ public sealed class MovePlannerTests
         ["the source is missing"] = (view => Gone(view), TenantReasons.ClusterNotFound),
         ["the target has the tenant"] = (InPeer(peer => peer with { Stored = Promoted }), TenantReasons.TenantConflict),
         ["the target has too many tenants"] = (
-            InPeer(peer => peer with { TenantsAhead = 10 }),
+            InPeer(peer => peer with { PrecedingTenants = 10 }),
             TenantReasons.TooManyTenants
         ),
         ["the stored quota is too large"] = (
