@@ -148,7 +148,7 @@ sealed class SimDisk(World world)
             return;
         var edited = new EngineBatch();
         byte[] lease = [1, .. Enumerable.Repeat((byte)0, 4), 0x7f, 0, 0, 0, .. Enumerable.Repeat((byte)0, 12)];
-        edited.Put(Table.Meta, MetaKeys.Lease(new(long.MaxValue)), lease);
+        edited.Put(Table.Meta, MetaKeys.Lease(long.MaxValue), lease);
         // The last field of the row is the state hash.
         applied = [.. applied[..^1], (byte)(applied[^1] ^ 1)];
         edited.Put(Table.Meta, MetaKeys.Applied, applied);

@@ -47,7 +47,7 @@ public sealed class PinnedView : IDisposable
         LeaseTable.Read(snapshot.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)));
 
     internal LeaseInfo? FindLease(LeaseId id) =>
-        MetaKeys.Lease(id) is var key && snapshot.Get(Table.Meta, key) is { } row
+        MetaKeys.Lease(id.Value) is var key && snapshot.Get(Table.Meta, key) is { } row
             ? LeaseTable.Read([new(key, row)]).Single()
             : null;
 
@@ -57,7 +57,7 @@ public sealed class PinnedView : IDisposable
     /// <summary>Returns the timestamped revisions after the given revision, in ascending order.</summary>
     public IEnumerable<TimedRevision> TimedRevisions(Revision after) =>
         snapshot
-            .Scan(Table.Meta, MetaKeys.RevisionTime(after.Next), MetaKeys.EndOf(MetaKeys.RevisionTimes))
+            .Scan(Table.Meta, MetaKeys.RevisionTime(after.Next.Value), MetaKeys.EndOf(MetaKeys.RevisionTimes))
             .Select(row => TimedRevision.Decode(new((long)MetaKeys.ReadNumber(row.Key)), row.Value));
 
     /// <summary>
@@ -65,7 +65,7 @@ public sealed class PinnedView : IDisposable
     /// so it may follow a backup that ended at the same revision.
     /// </summary>
     internal IEnumerable<EngineRow> RemovedTenants(Revision after) =>
-        snapshot.Scan(Table.Meta, MetaKeys.RemovedTenant(after, 0), MetaKeys.EndOf(MetaKeys.RemovedTenants));
+        snapshot.Scan(Table.Meta, MetaKeys.RemovedTenant(after.Value, 0), MetaKeys.EndOf(MetaKeys.RemovedTenants));
 
     /// <summary>
     /// Reads many rows in storage order, which avoids a separate engine lookup for each row. Cached rows and

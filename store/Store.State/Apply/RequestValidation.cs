@@ -1,7 +1,6 @@
 using System.Text;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State;
@@ -22,14 +21,7 @@ public static class RequestValidation
 
     /// <summary>Validates a range request. Can return <c>KeyNotProvided</c> or <c>InvalidSortOption</c>.</summary>
     public static StoreError CheckRange(RangeRequest request) =>
-        request.Key.IsEmpty ? StoreError.KeyNotProvided : CheckSort(request);
-
-    /// <summary>Returns <c>InvalidSortOption</c> if the sort order or sort target is unknown.</summary>
-    public static StoreError CheckSort(RangeRequest request) =>
-        request.SortOrder is < SortOrder.None or > SortOrder.Descend
-        || request.SortTarget is < SortTarget.Key or > SortTarget.Value
-            ? StoreError.InvalidSortOption
-            : StoreError.None;
+        request.Key.IsEmpty ? StoreError.KeyNotProvided : RangeReader.CheckSort(request);
 
     /// <summary>
     /// Returns whether the range is sorted or filtered, in which case all of its keys are scanned even if the response

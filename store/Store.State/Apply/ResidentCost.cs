@@ -38,8 +38,8 @@ static class ResidentCost
     /// </summary>
     const int AuthFactor = 2;
 
-    public static long Total(MvccStore store, LeaseTable leases, AuthView auth) =>
-        store.ResidentBytes + (long)leases.Count * Lease + auth.Bytes * AuthFactor;
+    public static long Total(long keyBytes, int leases, long authBytes) =>
+        keyBytes + (long)leases * Lease + authBytes * AuthFactor;
 
     /// <summary>
     /// Returns the memory cost of a key. Savings from prefix compression are ignored, because a deletion needs each key

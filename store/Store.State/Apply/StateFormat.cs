@@ -22,10 +22,10 @@ static class StateFormat
     static readonly (int Major, int Minor)[] MinClusterVersions = [(3, 8)];
 
     /// <summary>Returns the newest format that every member of a cluster at this version can read.</summary>
-    public static byte ForClusterVersion(string clusterVersion)
+    public static byte ForClusterVersion((int Major, int Minor)? clusterVersion)
     {
         var format = First;
-        if (ClusterVersions.Parse(clusterVersion) is not { } version)
+        if (clusterVersion is not { } version)
             return format;
         while (format < Newest && version.CompareTo(MinClusterVersions[format - First]) >= 0)
             format++;

@@ -35,7 +35,7 @@ public sealed partial class StateMachine
         batch.Writes.Put(
             Table.Meta,
             MetaKeys.Applied,
-            empty.Encode(StateFormat.ForClusterVersion(cluster.View.Version))
+            empty.Encode(StateFormat.ForClusterVersion(ClusterVersions.Parse(cluster.View.Version)))
         );
         engine.Write(batch.Writes);
         batch.Writes.Clear();

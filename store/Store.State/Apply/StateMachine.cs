@@ -327,7 +327,7 @@ public sealed partial class StateMachine
         published = sources;
         auth = new(batch);
         usage = new(batch, auth);
-        store = new(sources, batch, usage, options.MaxBatchBytes);
+        store = new(sources, batch, usage.Record, options.MaxBatchBytes);
         compactor = new(sources, store);
         leases = new(batch);
         cluster = new(batch);
@@ -352,10 +352,12 @@ public sealed partial class StateMachine
         hashHistory.Add(Applied, state.Hash);
         times.Restore(new(state.Revision));
         quota.RejectedCost = state.RejectedCost;
-        store.Restore(state, compactor.DeletedUpTo, replication.View.Record.Generation, leases);
+        store.Restore(state, compactor.DeletedUpTo, replication.View.Record.Generation, AttachKey);
         compactor.RestoreSpans();
         usage.Restore(engine, store.Reader.Root, leases);
         Publish();
+
+        void AttachKey(long lease, byte[] key) => leases.Attach(new LeaseId(lease), key);
     }
 
     StateMetadata State =>
@@ -375,7 +377,7 @@ public sealed partial class StateMachine
         batch.Writes.Put(
             Table.Meta,
             MetaKeys.Applied,
-            State.Encode(StateFormat.ForClusterVersion(cluster.View.Version))
+            State.Encode(StateFormat.ForClusterVersion(ClusterVersions.Parse(cluster.View.Version)))
         );
         engine.Write(batch.Writes);
         batch.Writes.Clear();
@@ -399,7 +401,7 @@ public sealed partial class StateMachine
             LeaseCount = leases.Count,
             LargeLeases = leases.LargeLeases,
             LiveBytes = quota.LiveBytes,
-            ResidentBytes = ResidentCost.Total(store, leases, auth.View),
+            ResidentBytes = ResidentCost.Total(store.ResidentBytes, leases.Count, auth.View.Bytes),
             HistoryBytes = store.HistoryBytes,
             IsCompacting = IsCompacting,
         };

@@ -9,7 +9,7 @@ namespace Store.State;
 /// An immutable, thread-safe view of the state at one log index. A view can be retained indefinitely. If a snapshot is
 /// installed and the old engine is closed, reads on this view are served from the latest view instead.
 /// </summary>
-public sealed partial class StateView
+public sealed class StateView
 {
     readonly ViewSources published;
     readonly RangeReader reader;
@@ -307,24 +307,3 @@ public sealed partial class StateView
         return latest;
     }
 }
-
-/// <summary>The result of a range request. The rows are mvccpb.KeyValue messages in wire format.</summary>
-public sealed record RangeResult(
-    StoreError Error,
-    Revision Revision,
-    IReadOnlyList<ReadOnlyMemory<byte>> KeyValues,
-    bool More,
-    long Count
-);
-
-public readonly record struct HashResult(
-    StoreError Error,
-    uint Hash,
-    Revision Compacted,
-    Revision HashRevision,
-    Revision Current
-);
-
-/// <summary>The result of a read-only transaction.</summary>
-/// <param name="Response">The response with header.revision set, or <c>null</c> on error.</param>
-public sealed record TxnResult(StoreError Error, TxnResponse? Response);

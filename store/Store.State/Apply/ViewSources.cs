@@ -1,30 +1,17 @@
 namespace Store.State;
 
 /// <summary>The data shared by all views of one state: the latest view and the sources of rows and events.</summary>
-sealed class ViewSources
+sealed class ViewSources : RowStorage
 {
     volatile StateView? latest;
     volatile ActiveStateRef activeState;
 
     public ViewSources(IKeyValueEngine engine, long eventTailBytes, long cacheBytes)
+        : base(engine, eventTailBytes, cacheBytes)
     {
-        Engine = new(engine);
-        Cache = new(cacheBytes);
-        Tail = new(eventTailBytes, maxSlabBytes: Math.Max(cacheBytes, 4 * eventTailBytes));
-        Rows = new(Engine, Cache, Missed);
         Events = new(this);
         activeState = new(this);
     }
-
-    public RevocableEngine Engine { get; }
-
-    public EventTail Tail { get; }
-
-    public ValueCache Cache { get; }
-
-    public MissedRows Missed { get; } = new();
-
-    public EngineRows Rows { get; }
 
     public EventLog Events { get; }
 

@@ -98,7 +98,7 @@ public static class MetaKeys
     ];
 
     /// <summary>Returns the key of a lease. Lease IDs sort as unsigned numbers.</summary>
-    public static byte[] Lease(LeaseId id) => CreateKey(LeaseKind, (ulong)id.Value);
+    public static byte[] Lease(long id) => CreateKey(LeaseKind, (ulong)id);
 
     public static byte[] Member(Raft.NodeId id) => CreateKey(MemberKind, id.Value);
 
@@ -123,10 +123,10 @@ public static class MetaKeys
     public static byte[] Fragment(uint tenant, int index) =>
         [.. CreateKey(FragmentKind, tenant), .. BigEndian.GetBytes((long)index)];
 
-    public static byte[] RemovedTenant(Revision removed, uint id) =>
-        [.. CreateKey(RemovedTenantKind, (ulong)removed.Value), .. BigEndian.GetBytes((long)id)];
+    public static byte[] RemovedTenant(long revision, uint id) =>
+        [.. CreateKey(RemovedTenantKind, (ulong)revision), .. BigEndian.GetBytes((long)id)];
 
-    public static byte[] RevisionTime(Revision revision) => CreateKey(RevisionTimeKind, (ulong)revision.Value);
+    public static byte[] RevisionTime(long revision) => CreateKey(RevisionTimeKind, (ulong)revision);
 
     /// <summary>Returns the exclusive upper bound of all keys with the given kind prefix.</summary>
     public static byte[] EndOf(byte[] kind) => [(byte)(kind[0] + 1)];

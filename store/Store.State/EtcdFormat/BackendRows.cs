@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
 using Store.Raft;
+using Store.Protocol.Replicated;
 
 namespace Store.State;
 
@@ -65,6 +66,13 @@ public static class BackendRows
         }
         return (compacted, incarnations);
     }
+
+    /// <summary>Returns the epochs and the gaps that a backend records.</summary>
+    internal static ReplicationRecord Replication(Func<string, IEnumerable<BackendPair>> read) =>
+        AuthRestore.Parse(
+            ReplicationRecord.Parser,
+            read(BackendKeys.Meta).FirstOrDefault(pair => pair.Key.Span.SequenceEqual(BackendKeys.Replication)).Value
+        );
 
     internal static IEnumerable<TimedRevision> RevisionTimes(IEnumerable<BackendPair> meta) =>
         meta.Select(Time).OfType<TimedRevision>();

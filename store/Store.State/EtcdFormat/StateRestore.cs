@@ -100,7 +100,7 @@ public sealed class StateRestore
         var restore = new StateRestore(engine, tenants)
         {
             compacted = compacted,
-            gaps = BackendChanges.RecordOf(read).Gaps,
+            gaps = BackendRows.Replication(read).Gaps,
         };
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
             restore.Add(id, tombstone, value.Span, options);
@@ -112,7 +112,7 @@ public sealed class StateRestore
         AuthRestore.Write(tenants.Auth, restore.batch);
         if (!options.MarkCompacted)
             foreach (var time in BackendRows.RevisionTimes(read(BackendKeys.Meta)))
-                restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision), time.Encode());
+                restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
         return restore.Finish(options) with

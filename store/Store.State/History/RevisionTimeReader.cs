@@ -21,7 +21,7 @@ public readonly struct RevisionTimeReader
     /// </summary>
     public TimedRevision? From(Revision revision)
     {
-        foreach (var (key, row) in scan(MetaKeys.RevisionTime(revision), MetaKeys.EndOf(MetaKeys.RevisionTimes)))
+        foreach (var (key, row) in scan(MetaKeys.RevisionTime(revision.Value), MetaKeys.EndOf(MetaKeys.RevisionTimes)))
             return TimedRevision.Decode(new((long)MetaKeys.ReadNumber(key)), row);
         return null;
     }

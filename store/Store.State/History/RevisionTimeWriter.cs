@@ -26,7 +26,7 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         if (revision == Newest?.Revision)
             return;
         var pair = TimedRevision.After(Newest, revision, clock);
-        batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(revision), pair.Encode());
+        batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(revision.Value), pair.Encode());
         unwritten.Add(revision);
         Newest = pair;
     }
@@ -50,7 +50,7 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         var end = newest.Revision < compacted ? newest.Revision : compacted;
         if (end <= deletedBelow)
             return;
-        var (from, to) = (MetaKeys.RevisionTime(deletedBelow), MetaKeys.RevisionTime(end));
+        var (from, to) = (MetaKeys.RevisionTime(deletedBelow.Value), MetaKeys.RevisionTime(end.Value));
         var stored = engine.Scan(Table.Meta, from, to).Select(row => row.Key);
         var pending = unwritten
             .Where(revision => revision >= deletedBelow && revision < end)

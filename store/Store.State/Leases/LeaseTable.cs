@@ -110,7 +110,7 @@ sealed class LeaseTable(AppliedBatch batch)
                 byTenant.Remove(lease.Tenant);
             LargeLeases = LargeLeases.Without(lease);
         }
-        batch.Delete(Table.Meta, MetaKeys.Lease(id));
+        batch.Delete(Table.Meta, MetaKeys.Lease(id.Value));
     }
 
     /// <summary>
@@ -146,7 +146,7 @@ sealed class LeaseTable(AppliedBatch batch)
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), lease.GrantedSeconds);
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(9), lease.RemainingSeconds);
         BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(17), lease.Tenant);
-        batch.Put(Table.Meta, MetaKeys.Lease(lease.Id), row);
+        batch.Put(Table.Meta, MetaKeys.Lease(lease.Id.Value), row);
     }
 
     static ulong HashOf(LeaseInfo lease) =>

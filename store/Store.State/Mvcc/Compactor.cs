@@ -14,7 +14,7 @@ namespace Store.State;
 /// the target revision is kept for watches that start at that revision. The next compaction deletes that tombstone, so
 /// each scan includes the previous target revision.
 /// </remarks>
-sealed class Compactor(ViewSources published, MvccStore store)
+sealed class Compactor(RowStorage storage, MvccStore store)
 {
     /// <summary>
     /// The number of bytes after which a step ends. The limit matters for large values, because all writes are blocked
@@ -27,7 +27,7 @@ sealed class Compactor(ViewSources published, MvccStore store)
     Progress progress = new(-1, -1, RowId.None, -1);
 
     public void Restore() =>
-        progress = published.Engine.Get(Table.Meta, MetaKeys.CompactionProgress) is { } bytes
+        progress = storage.Engine.Get(Table.Meta, MetaKeys.CompactionProgress) is { } bytes
             ? Progress.Decode(bytes)
             : progress;
 
@@ -81,7 +81,7 @@ sealed class Compactor(ViewSources published, MvccStore store)
             Scan(maxRows, upTo);
         Deleted += batch.Operations.Count;
         batch.Put(Table.Meta, MetaKeys.CompactionProgress, progress.Encode());
-        published.Engine.Write(batch);
+        storage.Engine.Write(batch);
         batch.Clear();
     }
 
@@ -114,7 +114,7 @@ sealed class Compactor(ViewSources published, MvccStore store)
         var end = new RowId(new(upTo + 1), 0);
         var (seen, bytes) = (0, 0L);
         foreach (
-            var (key, value) in published.Engine.Scan(
+            var (key, value) in storage.Engine.Scan(
                 Table.Revisions,
                 Row.EngineKey(progress.Position),
                 Row.EngineKey(end)

@@ -8,7 +8,7 @@ namespace Store.State;
 /// are added to the current engine batch.
 /// </summary>
 /// <param name="maxBatchBytes">See <see cref="StateOptions.MaxBatchBytes"/>.</param>
-sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usage, long maxBatchBytes)
+sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting accounting, long maxBatchBytes)
 {
     /// <summary>
     /// The size above which the change list is discarded instead of being reused for the next batch of entries.
@@ -22,7 +22,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     const int MaxRetainedCompactions = 16;
 
     readonly KeyIndex index = new();
-    readonly PendingRows rows = new(published.Rows, published.Cache);
+    readonly PendingRows rows = new(storage.Rows, storage.Cache);
 
     /// <summary>The changes made by the batch of entries that is being applied.</summary>
     List<TailChange> changes = [];
@@ -83,7 +83,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
 
     public long CachedBytes => Cache.Bytes;
 
-    ValueCache Cache => published.Cache;
+    ValueCache Cache => storage.Cache;
 
     /// <summary>A reader for the current command, which sees the command's own changes.</summary>
     public RangeReader Reader => new(index.Root, Changes > 0 ? Revision + 1 : Revision, Points, rows);
@@ -190,9 +190,9 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         rows.Clear();
         // The tail holds consecutive, complete revisions. Watchers read a sliced revision from the engine.
         if (hasGap)
-            published.Tail.Clear();
+            storage.Tail.Clear();
         else
-            published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
+            storage.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
         hasGap = false;
         if (changes.Count > MaxRetainedChanges)
             changes = [];
@@ -209,7 +209,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// Adds rows to the cache after readers had to load them from the engine. The call is cheap if there were no cache
     /// misses.
     /// </summary>
-    public void RefreshCache() => published.Missed.MoveTo(Cache, index);
+    public void RefreshCache() => storage.Missed.MoveTo(Cache, index);
 
     /// <summary>Performs logical compaction, which takes effect immediately and identically on all members.</summary>
     public void RaisePoints(RevisionMap target)
@@ -275,20 +275,21 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// revision order.
     /// </summary>
     /// <param name="deletedUpTo">See <see cref="Compactor.DeletedUpTo"/>.</param>
-    public void Restore(in StateMetadata state, long deletedUpTo, ulong generation, LeaseTable leases)
+    /// <param name="attachKey">Receives the lease ID and the key of each live key that has a lease.</param>
+    public void Restore(in StateMetadata state, long deletedUpTo, ulong generation, Action<long, byte[]> attachKey)
     {
         (Revision, Space) = (state.Revision, state.Space);
-        slicedHistory.Restore(published.Engine);
-        Points = RevisionMap.Load(published.Engine, MetaKeys.CompactionPoints, state.Compacted);
-        Floors = RevisionMap.Load(published.Engine, MetaKeys.HistoryFloors, state.Compacted);
+        slicedHistory.Restore(storage.Engine);
+        Points = RevisionMap.Load(storage.Engine, MetaKeys.CompactionPoints, state.Compacted);
+        Floors = RevisionMap.Load(storage.Engine, MetaKeys.HistoryFloors, state.Compacted);
         var from = Array.Empty<byte>();
-        if (SavedIndex.Read(published.Engine.ReadSaved(), (deletedUpTo, Revision), generation) is { } saved)
+        if (SavedIndex.Read(storage.Engine.ReadSaved(), (deletedUpTo, Revision), generation) is { } saved)
         {
             SavedIndexRevision = saved.Revision;
             index.Load(saved.Leaves);
             from = Row.EngineKey(new(new(saved.Revision + 1), 0));
         }
-        foreach (var (key, value) in published.Engine.Scan(Table.Revisions, from, to: null))
+        foreach (var (key, value) in storage.Engine.Scan(Table.Revisions, from, to: null))
         {
             var (id, row) = (Row.ReadKey(key), Row.Checked(value));
             if (id.Main.Value > Revision)
@@ -299,7 +300,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
             var fields = Row.Fields(row);
             IndexChange(index.Find(fields.Key), fields.Key, id, fields, Row.IsTombstone(row));
         }
-        var restored = new RestoredKeys(leases, Floors.Lowest, []);
+        var restored = new RestoredKeys(attachKey, Floors.Lowest, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
         (ResidentBytes, HistoryBytes) = (restored.ResidentBytes, restored.HistoryBytes);
         foreach (var key in restored.Compacted)
@@ -314,7 +315,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// </summary>
     void WriteRowsEarly()
     {
-        published.Engine.Write(batch.Writes.Extract(Table.Revisions));
+        storage.Engine.Write(batch.Writes.Extract(Table.Revisions));
         rows.Clear();
     }
 
@@ -344,7 +345,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
         var written = changes.Count > 0 ? changes[0].Id.Main.Value : Revision + 1;
         var end = Row.EngineKey(new(new(written), 0));
         if (next.Main.Value < written)
-            foreach (var (_, row) in published.Engine.Scan(Table.Revisions, Row.EngineKey(next), end))
+            foreach (var (_, row) in storage.Engine.Scan(Table.Revisions, Row.EngineKey(next), end))
                 return Row.SupersededBytes(row);
         foreach (var change in changes)
             if (change.Id.Main.Value > revision)
@@ -395,19 +396,15 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     static KeyChange ChangeOf(RowId id, in KeyValueFields fields, bool tombstone) =>
         new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone);
 
-    /// <summary>
-    /// Updates the space usage. A tenant's superseded values stop counting toward the cluster's quota immediately, so
-    /// that one tenant's history cannot raise the NOSPACE alarm for all. History retention bounds them instead.
-    /// </summary>
     void Account(ReadOnlySpan<byte> key, in KeyEntry? previous, in KeyChange change)
     {
         var put = Space.PutBytes + (change.Tombstone ? 0 : SpaceUsage.CostOf(key.Length, change.ValueBytes));
         var superseded = previous?.Cost ?? 0;
-        var isTenant = usage.Record(key, previous, change);
-        if (!isTenant)
+        var isHistoryExempt = accounting(key, previous, change);
+        if (!isHistoryExempt)
             slice?.SupersededBytes += superseded;
         Space =
-            isTenant || slice is not null
+            isHistoryExempt || slice is not null
                 ? Space with
                 {
                     PutBytes = put - superseded,
@@ -460,7 +457,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
     /// <param name="compactedKeys">
     /// Receives the keys whose history has been compacted since the index was saved.
     /// </param>
-    struct RestoredKeys(LeaseTable leases, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
+    struct RestoredKeys(Action<long, byte[]> attachKey, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
     {
         public readonly List<byte[]> Compacted => compactedKeys;
 
@@ -473,7 +470,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usa
             ResidentBytes += ResidentCost.ForKey(entry);
             HistoryBytes += ResidentCost.ForHistory(entry);
             if (entry.Change.Lease != 0)
-                leases.Attach(new(entry.Change.Lease), entry.Key);
+                attachKey(entry.Change.Lease, entry.Key);
             if (entry.IsRemovedByCompaction(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)
                 compactedKeys.Add(entry.Key);
             return true;

@@ -12,6 +12,13 @@ namespace Store.State;
 /// <param name="Compacted">For each key, the revision below which reads are rejected.</param>
 readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Compacted, RowSource Rows)
 {
+    /// <summary>Returns <c>InvalidSortOption</c> if the sort order or sort target is unknown.</summary>
+    public static StoreError CheckSort(RangeRequest request) =>
+        request.SortOrder is < SortOrder.None or > SortOrder.Descend
+        || request.SortTarget is < SortTarget.Key or > SortTarget.Value
+            ? StoreError.InvalidSortOption
+            : StoreError.None;
+
     public StoreError Check(RangeRequest request) =>
         Check(request.Revision, new(request.Key.Span, request.RangeEnd.Span));
 
@@ -29,7 +36,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
     /// </param>
     public RangeResult? Range(RangeRequest request, long maxCost = long.MaxValue)
     {
-        var error = RequestValidation.CheckSort(request);
+        var error = CheckSort(request);
         if (error == StoreError.None)
             error = Check(request);
         if (error != StoreError.None)

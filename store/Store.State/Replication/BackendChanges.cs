@@ -1,4 +1,3 @@
-using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 
 namespace Store.State;
@@ -57,7 +56,7 @@ public static class BackendChanges
 
     /// <summary>Returns the epochs of the cluster that a backend was taken from. etcd's backends have none.</summary>
     public static IReadOnlyList<Epoch> EpochsOf(Func<string, IEnumerable<BackendPair>> read) =>
-        RecordOf(read).Epochs is { Count: > 0 } epochs
+        BackendRows.Replication(read).Epochs is { Count: > 0 } epochs
             ? epochs
             :
             [
@@ -66,11 +65,4 @@ public static class BackendChanges
                     .Take(1)
                     .Select(incarnation => new Epoch { Id = incarnation }),
             ];
-
-    /// <summary>Returns the epochs and the gaps that a backend records.</summary>
-    internal static ReplicationRecord RecordOf(Func<string, IEnumerable<BackendPair>> read) =>
-        AuthRestore.Parse(
-            ReplicationRecord.Parser,
-            read(BackendKeys.Meta).FirstOrDefault(pair => pair.Key.Span.SequenceEqual(BackendKeys.Replication)).Value
-        );
 }

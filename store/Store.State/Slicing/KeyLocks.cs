@@ -5,10 +5,6 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>A revision whose changes are still being applied in slices.</summary>
-/// <param name="Keys">A span that contains every key that the slices have changed or will change.</param>
-public sealed record IncompleteRevision(Revision Revision, KeySpan Keys);
-
 /// <summary>
 /// The keys that a sliced command may still change. A request that reads or writes one of them must wait, because it
 /// would see the state before the command. Instances are immutable.

@@ -36,7 +36,7 @@ sealed class RemovalLog(AppliedBatch batch)
             Users = { users.Select(user => user.ToMessage()) },
         };
         stored.Add((revision, tenant.Id));
-        batch.Put(Table.Meta, MetaKeys.RemovedTenant(new(revision), tenant.Id), removed.ToByteArray());
+        batch.Put(Table.Meta, MetaKeys.RemovedTenant(revision, tenant.Id), removed.ToByteArray());
     }
 
     /// <summary>Forgets the removals that no incremental backup can contain any longer.</summary>
@@ -44,7 +44,7 @@ sealed class RemovalLog(AppliedBatch batch)
     {
         while (stored.Count > 0 && stored.Min is var oldest && oldest.Revision < floors.Highest)
         {
-            batch.Delete(Table.Meta, MetaKeys.RemovedTenant(new(oldest.Revision), oldest.Tenant));
+            batch.Delete(Table.Meta, MetaKeys.RemovedTenant(oldest.Revision, oldest.Tenant));
             stored.Remove(oldest);
         }
     }

@@ -37,7 +37,11 @@ sealed class UsageTable(AppliedBatch batch, AuthTable auth)
         changed[tenant.Id] = keys.Usage;
     }
 
-    /// <summary>Records a change of a key, and returns whether the key belongs to a tenant.</summary>
+    /// <summary>
+    /// Records a change of a key, and returns whether the key belongs to a tenant. A tenant's superseded values stop
+    /// counting toward the cluster's quota immediately, so that one tenant's history cannot raise the NOSPACE alarm for
+    /// all. History retention bounds them instead.
+    /// </summary>
     /// <param name="previous">The live entry that the change replaces.</param>
     public bool Record(ReadOnlySpan<byte> key, in KeyEntry? previous, in KeyChange change)
     {

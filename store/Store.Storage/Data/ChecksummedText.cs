@@ -29,7 +29,7 @@ static class ChecksummedText
     internal static string? Repair(string path, IEnumerable<(string Name, string Value)> lines, ScrubReader reader)
     {
         var expected = Encode(lines);
-        var problem = reader.FindCorruption(path, content => StateFileChecks.Equal(content, expected));
+        var problem = reader.FindCorruption(path, content => StreamChecks.Equal(content, expected));
         if (problem is not null)
             Disk.WriteAtomically(path, expected);
         return problem;

@@ -2,9 +2,6 @@ using System.Runtime.InteropServices;
 
 namespace Store.Storage;
 
-/// <summary>An error reported by RocksDB, with its original message.</summary>
-sealed class RocksException(string message) : Exception(message);
-
 /// <summary>
 /// Declares the functions of the RocksDB C API (rocksdb/c.h) that the store uses. The RocksDB package supplies the
 /// native library, but its bindings require Reflection.Emit, which Native AOT does not support. An <c>error</c>

@@ -68,7 +68,7 @@ public static class SnapshotRestore
         {
             Remove(dataDirectory, keepDirectory: true);
             if (walDirectory is not null)
-                WalFiles.ClearUnfinished(walDirectory, identity);
+                WalFiles.ClearUnfinished(walDirectory, new WalIdentity(identity.ClusterId, identity.Member.Value));
             return false;
         }
         if (held != identity)

@@ -79,7 +79,7 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
         if (!Frame.TryReadHeader(sector, salt, out var found, out var payloadBytes) || found != sequence)
             throw Corrupt(content, "a record header is corrupt");
         var crc = Crc32C.Add(Crc32C.Add(Crc32C.Start, BitConverter.GetBytes(salt)), sector.AsSpan(Frame.HeaderBytes));
-        crc = StateFileChecks.AddCrc(crc, content, Frame.RoundUp(Frame.HeaderBytes + payloadBytes) - Frame.Sector);
+        crc = StreamChecks.AddCrc(crc, content, Frame.RoundUp(Frame.HeaderBytes + payloadBytes) - Frame.Sector);
         if (Crc32C.Finish(crc) != BinaryPrimitives.ReadUInt32LittleEndian(sector.AsSpan(24)))
             throw Corrupt(content, "checksum mismatch in a record");
         sequence++;

@@ -17,7 +17,7 @@ static class StateFileChecks
     internal static void Table(Stream content, StateFile file)
     {
         var size = content.Length;
-        Table(size, size == file.SizeBytes ? Crc32C.Finish(AddCrc(Crc32C.Start, content, size)) : 0, file);
+        Table(size, size == file.SizeBytes ? Crc32C.Finish(StreamChecks.AddCrc(Crc32C.Start, content, size)) : 0, file);
     }
 
     internal static void Table(long size, uint crc, StateFile file)
@@ -44,7 +44,7 @@ static class StateFileChecks
                 continue;
             // The checksum covers the record type (the last byte of the header) and the payload.
             var length = BinaryPrimitives.ReadUInt16LittleEndian(header[4..]);
-            var crc = Crc32C.Finish(AddCrc(Crc32C.Add(Crc32C.Start, header[6..]), content, length));
+            var crc = Crc32C.Finish(StreamChecks.AddCrc(Crc32C.Add(Crc32C.Start, header[6..]), content, length));
             if (BitOperations.RotateRight(crc, 15) + 0xa282ead8 != BinaryPrimitives.ReadUInt32LittleEndian(header))
                 throw new InvalidDataException($"offset {offset}: checksum mismatch");
         }
@@ -59,31 +59,9 @@ static class StateFileChecks
             content.ReadExactly(header);
             var length = BinaryPrimitives.ReadUInt32LittleEndian(header);
             var salted = Crc32C.Add(Crc32C.Start, BitConverter.GetBytes((ulong)crc));
-            crc = Crc32C.Finish(AddCrc(salted, content, length));
+            crc = Crc32C.Finish(StreamChecks.AddCrc(salted, content, length));
             if (crc != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
                 throw new InvalidDataException($"offset {offset}: checksum mismatch");
         }
-    }
-
-    /// <summary>Verifies that a small file has exactly the expected content.</summary>
-    internal static void Equal(Stream content, ReadOnlySpan<byte> expected)
-    {
-        var found = new byte[expected.Length + 1];
-        var count = content.ReadAtLeast(found, found.Length, throwOnEndOfStream: false);
-        if (!expected.SequenceEqual(found.AsSpan(0, count)))
-            throw new InvalidDataException("the content differs from what was written");
-    }
-
-    /// <summary>Updates a running CRC-32C with the next <paramref name="count"/> bytes of the stream.</summary>
-    internal static uint AddCrc(uint crc, Stream content, long count)
-    {
-        Span<byte> chunk = stackalloc byte[4096];
-        for (; count > 0; count -= chunk.Length)
-        {
-            var part = chunk[..(int)Math.Min(count, chunk.Length)];
-            content.ReadExactly(part);
-            crc = Crc32C.Add(crc, part);
-        }
-        return crc;
     }
 }

@@ -54,7 +54,7 @@ public sealed class StateScrub(RocksEngine engine, ScrubReader reader, Action<st
         var pointer = Encoding.ASCII.GetBytes(manifest.Name + "\n");
         var problem = reader.FindCorruption(PathOf(manifest.Name), file =>
             StateFileChecks.Manifest(file, manifest.SizeBytes)
-        ) ?? reader.FindCorruption(PathOf(StateFile.CurrentName), file => StateFileChecks.Equal(file, pointer));
+        ) ?? reader.FindCorruption(PathOf(StateFile.CurrentName), file => StreamChecks.Equal(file, pointer));
         // RocksDB may have started a new MANIFEST meanwhile.
         return problem is not null && engine.Files().Any(file => file.Name == manifest.Name) ? problem : null;
     }

@@ -38,14 +38,11 @@ static class WalFiles
     /// Deletes the WAL if it contains no entries. Such a WAL is left behind when the creation of a member is
     /// interrupted.
     /// </summary>
-    public static void ClearUnfinished(string directory, DataOwner identity)
+    public static void ClearUnfinished(string directory, WalIdentity identity)
     {
         if (!Directory.Exists(directory))
             return;
-        if (
-            WalRecovery.Read(directory, new(identity.ClusterId, identity.Member.Value))
-            is not { Content.Entries.Count: > 0 }
-        )
+        if (WalRecovery.Read(directory, identity) is not { Content.Entries.Count: > 0 })
             Clear(directory);
     }
 }

@@ -24,7 +24,7 @@ public sealed class StateSalvageTests
             }
         );
 
-        var salvage = ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(new(1)), null, 0));
+        var salvage = ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(1), null, 0));
 
         Assert.False(salvage.Losses.IsEmpty);
         Assert.Equal(2, salvage.View.KeyCount);
@@ -33,9 +33,7 @@ public sealed class StateSalvageTests
 
     [Fact]
     public void Unreadable_revision_timestamps_do_not_count_as_data_loss() =>
-        Assert.True(
-            ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(new(1)), MetaKeys.RevisionTime(new(9)), 0)).Losses.IsEmpty
-        );
+        Assert.True(ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(1), MetaKeys.RevisionTime(9), 0)).Losses.IsEmpty);
 
     [Fact]
     public void The_rows_that_were_trimmed_for_one_tenant_do_not_count_as_data_loss()
@@ -154,7 +152,7 @@ public sealed class StateSalvageTests
         Command[] commands = [delete, put, .. Enumerable.Repeat(new Command { NextSlice = new() }, 5), put];
         var entries = commands.Select((each, i) => Machine.Entry(machine.State.Applied.Value + 1 + (ulong)i, each));
         var log = new SalvagedLog([.. entries], entries.Last().Index, IsEndKnown: true);
-        var unreadable = new UnreadableRange(Table.Meta, MetaKeys.RevisionTime(new(1)), null, 0);
+        var unreadable = new UnreadableRange(Table.Meta, MetaKeys.RevisionTime(1), null, 0);
 
         var salvage = new StateSalvage(new Tables(machine.Engine, [unreadable]), log, new MemoryEngine());
 

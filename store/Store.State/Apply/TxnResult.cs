@@ -1,0 +1,7 @@
+using Store.Protocol.Etcdserverpb;
+
+namespace Store.State;
+
+/// <summary>The result of a read-only transaction.</summary>
+/// <param name="Response">The response with header.revision set, or <c>null</c> on error.</param>
+public sealed record TxnResult(StoreError Error, TxnResponse? Response);
