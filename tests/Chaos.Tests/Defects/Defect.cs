@@ -24,19 +24,19 @@ sealed record Defect(string Name, string File, string Original, string Replaceme
         ),
         new(
             "retry-applies-twice",
-            "Store.State/Replica/Replica.LostProposals.cs",
+            "Store.State/Replicas/Replica.LostProposals.cs",
             "orphaned.UnionWith(InFlight);",
             "orphaned.UnionWith(InFlight); if (DEFECT) RetryLostProposals(ended.Next);"
         ),
         new(
             "early-lease-expiry",
-            "Store.State/Replica/LeaseClock.cs",
+            "Store.State/Replicas/LeaseClock.cs",
             "NextTick(long now) => now + 1;",
             "NextTick(long now) => DEFECT ? now - 3 : now + 1;"
         ),
         new(
             "serving-before-replay",
-            "Store.State/Replica/ReplayBarrier.cs",
+            "Store.State/Replicas/ReplayBarrier.cs",
             "IsPassedBy(LogEnd applied) =>",
             "IsPassedBy(LogEnd applied) => DEFECT ||"
         ),
