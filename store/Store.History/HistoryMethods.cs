@@ -11,6 +11,7 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Security;
 using Store.State;
+using Store.State.Auth;
 using static Store.Rpc.Calls.AccessRule;
 using static Store.Rpc.Calls.MethodTraits;
 

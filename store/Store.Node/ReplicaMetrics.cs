@@ -3,7 +3,7 @@ using Store.Node.Configuration;
 using Store.Node.Maintenance;
 using Store.Node.Replication;
 using Store.Node.Versioning;
-using Store.State;
+using Store.State.Quotas;
 using Store.Telemetry.Metrics;
 
 namespace Store.Node;

@@ -13,7 +13,15 @@ using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Mvcc;
+using Store.State.Replicas;
+using Store.State.StateMachines;
+using Store.State.Views;
 using Store.Storage;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 using Store.Telemetry.Logging;
 
 namespace Store.Node;

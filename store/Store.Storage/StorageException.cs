@@ -1,5 +1,5 @@
 using Store.Protocol;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.Storage;
 

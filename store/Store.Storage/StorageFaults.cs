@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Store.Protocol;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.Storage;
 

@@ -6,7 +6,7 @@ using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
-using Store.State;
+using Store.State.EtcdFormat;
 using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Tests;

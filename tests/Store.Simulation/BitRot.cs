@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.Engine;
+using Store.State.StateMachines;
 
 namespace Store.Simulation;
 

@@ -1,5 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 
 namespace Store.Simulation;
 

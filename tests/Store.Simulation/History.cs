@@ -3,6 +3,9 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Replicas;
 
 namespace Store.Simulation;
 

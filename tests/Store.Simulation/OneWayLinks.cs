@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.Raft.Messages;
 
 namespace Store.Simulation;
 

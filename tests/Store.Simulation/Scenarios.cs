@@ -1,5 +1,6 @@
-using Store.Raft;
+using Store.Raft.Messages;
 using Store.State;
+using Store.State.Replicas;
 
 namespace Store.Simulation;
 

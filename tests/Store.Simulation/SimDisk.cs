@@ -1,6 +1,12 @@
 using System.Buffers.Binary;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

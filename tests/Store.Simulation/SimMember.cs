@@ -1,7 +1,16 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Replicas;
+using Store.State.Views;
+using Store.State.Watch;
 
 namespace Store.Simulation;
 

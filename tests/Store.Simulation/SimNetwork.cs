@@ -1,4 +1,5 @@
 using Store.Raft;
+using Store.Raft.Messages;
 
 namespace Store.Simulation;
 

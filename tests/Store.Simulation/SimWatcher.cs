@@ -1,6 +1,8 @@
 using System.Text;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Watch;
 
 namespace Store.Simulation;
 

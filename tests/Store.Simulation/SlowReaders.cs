@@ -2,6 +2,9 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

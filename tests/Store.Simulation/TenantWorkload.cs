@@ -4,7 +4,9 @@ using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
 namespace Store.Simulation;
 

@@ -1,5 +1,6 @@
 using Store.Raft;
-using Store.State;
+using Store.State.Time;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

@@ -2,7 +2,14 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Recovery;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Replicas;
+using Store.State.StateMachines;
 
 namespace Store.Simulation;
 

@@ -4,7 +4,7 @@ using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Scratch;
 using Store.Protocol.Backup;
-using Store.Storage;
+using Store.Storage.Files;
 using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Backups;

@@ -6,6 +6,7 @@ using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
 using Store.Storage;
+using Store.Storage.Restore;
 using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Backups;

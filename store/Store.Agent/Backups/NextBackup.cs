@@ -1,6 +1,7 @@
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Members;
+using Store.State.Time;
 
 namespace Store.Agent.Backups;
 
@@ -113,7 +114,7 @@ public abstract record NextBackup
     /// </summary>
     static bool IsRecent(Manifest full, TimeSpan interval, DateTimeOffset now)
     {
-        var skew = TimeSpan.FromMilliseconds(State.Timeline.MaxSkewMs);
+        var skew = TimeSpan.FromMilliseconds(Timeline.MaxSkewMs);
         var taken =
             BackupName.TimeOf(full.Id) is { } named && (named - full.Time).Duration() > skew ? named : full.Time;
         return now - taken < interval && taken - now <= skew;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Bolt;
 
 namespace Store.Agent.Backups;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Store.Agent.Format;
-using Store.State;
+using Store.State.Time;
 
 namespace Store.Agent.Catalog;
 

@@ -1,5 +1,5 @@
 using Store.Agent.Format;
-using Store.State;
+using Store.State.Time;
 
 namespace Store.Agent.Catalog;
 

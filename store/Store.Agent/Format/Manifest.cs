@@ -18,11 +18,11 @@ public enum BackupKind
 /// </summary>
 public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
 {
-    /// <summary>See <see cref="State.TimedRevision.Epoch"/>.</summary>
+    /// <summary>See <see cref="State.Time.TimedRevision.Epoch"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public uint Epoch { get; init; }
 
-    /// <summary>See <see cref="State.TimedRevision.OffsetMs"/>.</summary>
+    /// <summary>See <see cref="State.Time.TimedRevision.OffsetMs"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long OffsetMs { get; init; }
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Store.Storage;
+using Store.Storage.Files;
 using ZstdSharp;
 
 namespace Store.Agent.Format;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Store.Agent.Monitoring;
 using Store.Agent.Queries;
 using Store.Protocol.Backup;
-using Store.State;
+using Store.State.EtcdFormat;
 using Store.Storage;
 
 namespace Store.Agent.Loops;

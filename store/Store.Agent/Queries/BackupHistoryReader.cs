@@ -5,7 +5,7 @@ using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.Mvcc;
 
 namespace Store.Agent.Queries;
 

@@ -3,8 +3,11 @@ using Store.Agent.Catalog;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Protocol.History;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.State.History;
+using Store.State.StateMachines;
+using Store.State.Views;
+using Store.Storage.Engine;
 
 namespace Store.Agent.Queries;
 

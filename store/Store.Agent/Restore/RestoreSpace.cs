@@ -1,5 +1,5 @@
 using Store.Agent.Scratch;
-using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Agent.Restore;
 

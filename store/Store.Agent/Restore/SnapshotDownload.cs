@@ -1,7 +1,7 @@
 using System.Net;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
-using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Agent.Restore;
 

@@ -1,8 +1,10 @@
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Scratch;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
 using Store.Storage;
+using Store.Storage.Restore;
 
 namespace Store.Agent.Restore;
 

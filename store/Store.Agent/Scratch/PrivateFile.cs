@@ -1,4 +1,4 @@
-using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Agent.Scratch;
 

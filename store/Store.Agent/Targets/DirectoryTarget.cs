@@ -1,5 +1,6 @@
 using Store.Agent.Scratch;
 using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Agent.Targets;
 

@@ -3,8 +3,10 @@ using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Agent.Verification;
 

@@ -9,6 +9,9 @@ using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Requests;
+using Store.State.Views;
 using Store.Telemetry.Throttling;
 
 namespace Store.Api.Auth;

@@ -6,8 +6,10 @@ using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 using Store.Rpc.Calls;
 using Store.State;
+using Store.State.Membership;
 
 namespace Store.Api.Clusters;
 

@@ -7,7 +7,7 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.V3electionpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Mvcc;
 
 namespace Store.Api.Concurrency;
 

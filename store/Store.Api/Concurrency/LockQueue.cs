@@ -10,6 +10,8 @@ using Store.Rpc.FlowControl;
 using Store.Rpc.Security;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Watch;
 
 namespace Store.Api.Concurrency;
 

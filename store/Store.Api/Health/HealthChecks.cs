@@ -10,6 +10,8 @@ using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Http;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Replicas;
 using Store.Telemetry.Throttling;
 
 namespace Store.Api.Health;

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Node.Replication;
 using Store.Protocol.GrpcHealth;
 using Store.Rpc.Calls;
+using Store.State.Replicas;
 using ServingStatus = Store.Protocol.GrpcHealth.HealthCheckResponse.Types.ServingStatus;
 
 namespace Store.Api.Health;
@@ -43,7 +44,7 @@ public sealed class HealthService(INode node, IEnumerable<string> services, Time
     }
 
     ServingStatus CurrentStatus =>
-        node.StateError != State.StoreError.None || node.Condition == State.StateCondition.Halted
+        node.StateError != State.StoreError.None || node.Condition == StateCondition.Halted
             ? ServingStatus.NotServing
             : ServingStatus.Serving;
 }

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Api.Kv;
 

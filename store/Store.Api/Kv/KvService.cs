@@ -7,6 +7,9 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Replicas;
+using Store.State.Requests;
+using Store.State.Views;
 
 namespace Store.Api.Kv;
 

@@ -1,9 +1,11 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Store.Node.Replication;
-using Store.Raft;
+using Store.Raft.Hosting;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
 namespace Store.Api.Kv;
 

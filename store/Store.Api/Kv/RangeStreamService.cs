@@ -6,6 +6,9 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.Api.Kv;
 

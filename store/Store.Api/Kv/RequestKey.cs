@@ -1,5 +1,5 @@
 using System.Text;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.Api.Kv;
 

@@ -2,7 +2,8 @@ using System.IO.Pipelines;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 

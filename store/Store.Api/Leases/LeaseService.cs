@@ -6,6 +6,10 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.Api.Leases;
 

@@ -1,5 +1,6 @@
 using Store.Node.Replication;
-using Store.State;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.Api.Maintenance;
 

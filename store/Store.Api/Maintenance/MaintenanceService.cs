@@ -6,10 +6,18 @@ using Store.Node.Versioning;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Recovery;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Replicas;
+using Store.State.Views;
 
 namespace Store.Api.Maintenance;
 

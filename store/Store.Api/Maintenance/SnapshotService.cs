@@ -9,7 +9,9 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.State.Views;
+using Store.Storage.Bolt;
 using Store.Telemetry.Logging;
 
 namespace Store.Api.Maintenance;

@@ -4,7 +4,7 @@ using Grpc.Core;
 using Store.Net.Certificates;
 using Store.Protocol;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Membership;
 
 namespace Store.Api.Tenants;
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Store.Node.Replication;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
 using Store.Telemetry.Logging;
 
 namespace Store.Api.Tenants;

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Api.Tenants;
 

@@ -4,6 +4,8 @@ using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Rpc.Calls;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Views;
 
 namespace Store.Api.Tenants;
 

@@ -5,6 +5,8 @@ using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Tenants;
 
 namespace Store.Api.Tenants;
 

@@ -2,6 +2,7 @@ using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Api.Tenants;
 

@@ -3,6 +3,7 @@ using Store.Node.Replication;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.State;
+using Store.State.Keyspaces;
 using Store.Telemetry.Throttling;
 
 namespace Store.Api.Tenants;

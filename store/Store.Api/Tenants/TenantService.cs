@@ -7,6 +7,8 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Api.Tenants;
 

@@ -1,6 +1,8 @@
 using Grpc.Core;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Api.Tenants;
 

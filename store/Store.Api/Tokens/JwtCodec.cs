@@ -12,7 +12,7 @@ namespace Store.Api.Tokens;
 readonly record struct TokenClaims(string User, ulong Revision, DateTimeOffset? Expires)
 {
     /// <summary>
-    /// The cluster's <see cref="State.ClusterView.Incarnation"/>. etcd does not use this claim. A restore rolls back
+    /// The cluster's <see cref="ClusterView.Incarnation"/>. etcd does not use this claim. A restore rolls back
     /// the auth revision, so without this claim, a token issued before the restore could remain valid after a later
     /// password change.
     /// </summary>

@@ -6,6 +6,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.Security;
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Api.Tokens;
 

@@ -4,8 +4,13 @@ using Google.Protobuf;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Hosting;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Watch;
 
 namespace Store.Api.Watches;
 

@@ -1,10 +1,11 @@
 using System.IO.Pipelines;
 using Store.Node.Replication;
-using Store.Raft;
+using Store.Raft.Hosting;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Watch;
 
 namespace Store.Api.Watches;
 

@@ -5,6 +5,8 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Watch;
 
 namespace Store.Api.Watches;
 

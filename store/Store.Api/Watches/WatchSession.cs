@@ -3,6 +3,9 @@ using Store.Protocol.Etcdserverpb;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Watch;
 
 namespace Store.Api.Watches;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using Google.Protobuf;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
+using Store.State.Mvcc;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;

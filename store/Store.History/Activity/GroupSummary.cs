@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.History;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Activity;
 

@@ -1,6 +1,8 @@
 using System.Text;
 using Google.Protobuf;
-using Store.State;
+using Store.State.History;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
 namespace Store.History.Activity;
 

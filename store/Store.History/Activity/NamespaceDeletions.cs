@@ -1,7 +1,8 @@
 using System.Text;
 using Google.Protobuf;
 using Store.History.Kubernetes;
-using Store.State;
+using Store.State.History;
+using Store.State.Mvcc;
 
 namespace Store.History.Activity;
 

@@ -1,5 +1,5 @@
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Activity;
 

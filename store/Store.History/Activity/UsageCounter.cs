@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
+using Store.State.Keyspaces;
 using static Store.Protocol.History.UsageRequest.Types;
 
 namespace Store.History.Activity;

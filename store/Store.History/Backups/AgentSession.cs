@@ -2,7 +2,7 @@ using Grpc.Core;
 using Store.Protocol;
 using Store.Protocol.Backup;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Auth;
 
 namespace Store.History.Backups;
 

@@ -7,7 +7,12 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
-using Store.Storage;
+using Store.State.Auth;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.Time;
+using Store.State.Views;
+using Store.Storage.Bolt;
 using Store.Telemetry.Throttling;
 
 namespace Store.History.Backups;

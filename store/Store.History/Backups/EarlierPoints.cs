@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.Time;
 
 namespace Store.History.Backups;
 

@@ -3,7 +3,7 @@ using Store.History.KubernetesApi;
 using Store.History.KubernetesRestore;
 using Store.Protocol;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 using Store.Telemetry.Logging;
 
 namespace Store.History.Cli;

@@ -4,7 +4,7 @@ using Store.Agent;
 using Store.History.Kubernetes;
 using Store.History.KubernetesRestore;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Cli;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Store.History.KubernetesRestore;
 using Store.Protocol;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Cli;
 

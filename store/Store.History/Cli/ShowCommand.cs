@@ -3,7 +3,7 @@ using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Cli;
 

@@ -2,7 +2,8 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.History;
+using Store.State.Keyspaces;
 
 namespace Store.History.Kubernetes;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.History.Kubernetes;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Kubernetes;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Kubernetes;
 

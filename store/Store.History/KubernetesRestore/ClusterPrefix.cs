@@ -8,7 +8,7 @@ using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

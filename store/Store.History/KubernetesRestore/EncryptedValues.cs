@@ -7,7 +7,7 @@ using Store.History.KubernetesApi;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

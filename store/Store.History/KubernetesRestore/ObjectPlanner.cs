@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.Protocol;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.History.KubernetesApi;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

@@ -3,7 +3,7 @@ using Store.History.Connections;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

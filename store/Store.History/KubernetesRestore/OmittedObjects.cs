@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.History.Kubernetes;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

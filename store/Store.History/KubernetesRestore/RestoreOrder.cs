@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

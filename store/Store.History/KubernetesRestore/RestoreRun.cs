@@ -5,7 +5,7 @@ using Store.History.Connections;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.Protocol;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

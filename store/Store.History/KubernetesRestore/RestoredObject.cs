@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

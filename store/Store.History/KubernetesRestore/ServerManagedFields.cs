@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Store.History.Kubernetes;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

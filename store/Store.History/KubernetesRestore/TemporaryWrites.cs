@@ -4,7 +4,7 @@ using Store.History.Connections;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.KubernetesRestore;
 

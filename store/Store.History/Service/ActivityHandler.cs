@@ -1,7 +1,7 @@
 using Store.History.Activity;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
-using Store.State;
+using Store.State.Auth;
 
 namespace Store.History.Service;
 

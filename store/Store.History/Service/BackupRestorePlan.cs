@@ -1,7 +1,9 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
-using Store.State;
+using Store.State.Commands;
+using Store.State.History;
+using Store.State.Mvcc;
 
 namespace Store.History.Service;
 

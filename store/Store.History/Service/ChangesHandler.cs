@@ -1,7 +1,9 @@
 using Grpc.Core;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
-using Store.State;
+using Store.State.Auth;
+using Store.State.History;
+using Store.State.Mvcc;
 
 namespace Store.History.Service;
 

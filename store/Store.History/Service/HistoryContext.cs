@@ -10,6 +10,10 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
+using Store.State.History;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.History.Service;
 

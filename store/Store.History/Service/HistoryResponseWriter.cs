@@ -6,7 +6,7 @@ using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Service;
 

@@ -5,6 +5,8 @@ using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.State;
+using Store.State.Auth;
+using Store.State.History;
 
 namespace Store.History.Service;
 

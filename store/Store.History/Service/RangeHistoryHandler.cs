@@ -3,7 +3,8 @@ using Grpc.Core;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.History;
+using Store.State.Mvcc;
 
 namespace Store.History.Service;
 

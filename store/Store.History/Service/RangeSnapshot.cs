@@ -3,7 +3,7 @@ using Store.History.Backups;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Mvcc;
 
 namespace Store.History.Service;
 

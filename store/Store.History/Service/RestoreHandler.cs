@@ -5,7 +5,7 @@ using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Rpc.Calls;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.History;
 
 namespace Store.History.Service;
 

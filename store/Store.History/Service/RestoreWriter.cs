@@ -10,6 +10,8 @@ using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
+using Store.State.History;
 
 namespace Store.History.Service;
 

@@ -2,7 +2,9 @@ using System.Globalization;
 using Grpc.Core;
 using Store.History.Backups;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.History;
+using Store.State.Mvcc;
+using Store.State.Time;
 using static Store.Protocol.History.PointInTime;
 
 namespace Store.History.Service;

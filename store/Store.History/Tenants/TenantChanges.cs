@@ -4,6 +4,11 @@ using Store.History.Service;
 using Store.Node.Replication;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.History;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Tenants;
+using Store.State.Views;
 
 namespace Store.History.Tenants;
 

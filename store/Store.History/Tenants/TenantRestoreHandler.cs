@@ -9,6 +9,9 @@ using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.History;
+using Store.State.Keyspaces;
+using Store.State.Tenants;
 using TenantService = Store.Api.Tenants.TenantService;
 
 namespace Store.History.Tenants;

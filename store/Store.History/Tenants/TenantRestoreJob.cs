@@ -11,6 +11,8 @@ using Store.Protocol.Replicated;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.History;
+using Store.State.Tenants;
 
 namespace Store.History.Tenants;
 

@@ -6,8 +6,14 @@ using Store.Node.Configuration;
 using Store.Node.Persistence;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.State.Membership;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Restore;
+using Store.Storage.Wal;
 using Store.Telemetry.Logging;
 
 namespace Store.Node.Bootstrap;

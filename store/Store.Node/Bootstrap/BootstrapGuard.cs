@@ -2,6 +2,7 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Raft;
+using Store.Raft.Messages;
 
 namespace Store.Node.Bootstrap;
 

@@ -3,7 +3,7 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
 
 namespace Store.Node.Bootstrap;
 

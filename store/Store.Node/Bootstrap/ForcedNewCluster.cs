@@ -1,5 +1,8 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 
 namespace Store.Node.Bootstrap;
 

@@ -5,7 +5,10 @@ using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Membership;
 
 namespace Store.Node.Bootstrap;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Store.State;
+using Store.State.Membership;
 
 namespace Store.Node.Bootstrap;
 

@@ -7,6 +7,7 @@ using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Raft;
 using Store.State;
+using Store.State.Membership;
 
 namespace Store.Node.Bootstrap;
 

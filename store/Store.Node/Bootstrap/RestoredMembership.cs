@@ -2,8 +2,10 @@ using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.State;
-using Store.Storage;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Membership;
+using Store.Storage.Wal;
 
 namespace Store.Node.Bootstrap;
 

@@ -4,8 +4,10 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Node.Persistence;
 using Store.Protocol;
-using Store.State;
+using Store.State.Membership;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Node.Bootstrap;
 

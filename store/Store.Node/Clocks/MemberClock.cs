@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
-using Store.State;
+using Store.State.Time;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Clocks;

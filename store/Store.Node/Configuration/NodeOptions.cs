@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Store.Node.Memory;
 using Store.Raft;
-using Store.State;
-using Store.Storage;
+using Store.State.Replicas;
+using Store.State.StateMachines;
+using Store.Storage.Files;
 
 namespace Store.Node.Configuration;
 

@@ -4,8 +4,9 @@ using Store.Node.Configuration;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Hosting;
 using Store.State;
+using Store.State.Mvcc;
 using Store.Telemetry.Logging;
 
 namespace Store.Node.Maintenance;

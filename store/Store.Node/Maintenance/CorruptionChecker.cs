@@ -1,6 +1,6 @@
 using Store.Node.Configuration;
 using Store.Node.Replication;
-using Store.State;
+using Store.State.Mvcc;
 
 namespace Store.Node.Maintenance;
 

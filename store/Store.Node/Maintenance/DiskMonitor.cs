@@ -3,8 +3,10 @@ using Store.Node.Clocks;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
+using Store.State.Mvcc;
 using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Node.Maintenance;
 

@@ -5,6 +5,11 @@ using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Time;
+using Store.State.Views;
 
 namespace Store.Node.Maintenance;
 

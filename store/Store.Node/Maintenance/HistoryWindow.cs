@@ -1,5 +1,6 @@
 using Store.Node.Replication;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
 namespace Store.Node.Maintenance;
 

@@ -3,8 +3,12 @@ using Microsoft.Extensions.Logging;
 using Store.Node.Bootstrap;
 using Store.Node.Replication;
 using Store.Raft;
+using Store.Raft.Recovery;
 using Store.State;
+using Store.State.Membership;
+using Store.State.Views;
 using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Node.Maintenance;
 

@@ -4,6 +4,10 @@ using Store.Node.Persistence;
 using Store.Node.Replication;
 using Store.Raft;
 using Store.Storage;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Maintenance;

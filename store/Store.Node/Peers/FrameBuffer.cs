@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.Node.Peers;
 

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 
 namespace Store.Node.Peers;
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Store.Raft;
+using Store.Raft.Messages;
 using Store.Telemetry.Metrics;
 
 namespace Store.Node.Peers;

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using Store.Net;
 using Store.Net.Dialing;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Peers;

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Store.Node.Memory;
-using Store.State;
+using Store.State.Engine;
 
 namespace Store.Node.Peers;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Store.Raft;
-using Store.State;
 
 namespace Store.Node.Peers;
 

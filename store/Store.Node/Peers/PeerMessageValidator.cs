@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.State.Commands;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Peers;

@@ -4,7 +4,8 @@ using Microsoft.Extensions.Logging;
 using Store.Net.Dialing;
 using Store.Node.Memory;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Messages;
+using Store.State.Membership;
 using Store.Telemetry.Metrics;
 
 namespace Store.Node.Peers;

@@ -1,6 +1,8 @@
 using Store.Raft;
-using Store.State;
+using Store.State.Mvcc;
+using Store.State.Views;
 using Store.Storage;
+using Store.Storage.Engine;
 
 namespace Store.Node.Persistence;
 

@@ -1,4 +1,5 @@
-using Store.State;
+using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.Node.Persistence;
 

@@ -1,5 +1,6 @@
 using Store.Raft;
-using Store.Storage;
+using Store.Raft.Hosting;
+using Store.Storage.Wal;
 
 namespace Store.Node.Persistence;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
-using Store.Storage;
+using Store.Storage.Engine;
+using Store.Storage.Wal;
 using Store.Telemetry.Logging;
 using Store.Telemetry.Metrics;
 

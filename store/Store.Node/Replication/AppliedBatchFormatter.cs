@@ -2,8 +2,9 @@ using System.Text;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.StateMachines;
 
 namespace Store.Node.Replication;
 

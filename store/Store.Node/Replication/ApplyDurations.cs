@@ -13,7 +13,7 @@ static class ApplyDurations
 
     /// <summary>Records the duration of one batch.</summary>
     /// <param name="operations">
-    /// A bit mask of the operations in the batch. See <see cref="State.AppliedEntries"/>.
+    /// A bit mask of the operations in the batch. See <see cref="State.StateMachines.AppliedEntries"/>.
     /// </param>
     public static void Record(ulong operations, double seconds)
     {

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
-using Store.State;
+using Store.State.Auth;
 
 namespace Store.Node.Replication;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
 
 namespace Store.Node.Replication;
 

@@ -1,4 +1,5 @@
-using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Messages;
 
 namespace Store.Node.Replication;
 

@@ -1,7 +1,14 @@
 using Store.Node.Clocks;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Leases;
+using Store.State.Replicas;
+using Store.State.Time;
+using Store.State.Views;
 
 namespace Store.Node.Replication;
 

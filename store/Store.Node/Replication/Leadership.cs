@@ -1,4 +1,5 @@
 using Store.Raft;
+using Store.Raft.Hosting;
 
 namespace Store.Node.Replication;
 

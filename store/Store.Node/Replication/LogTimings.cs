@@ -1,5 +1,6 @@
 using Store.Node.Clocks;
 using Store.Raft;
+using Store.Raft.Hosting;
 
 namespace Store.Node.Replication;
 

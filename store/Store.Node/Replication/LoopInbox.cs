@@ -1,7 +1,9 @@
 using Store.Node.Peers;
 using Store.Node.Persistence;
-using Store.Raft;
+using Store.Raft.Messages;
 using Store.State;
+using Store.State.Leases;
+using Store.State.Replicas;
 
 namespace Store.Node.Replication;
 

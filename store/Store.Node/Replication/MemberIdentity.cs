@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.State.Mvcc;
 
 namespace Store.Node.Replication;
 

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Recovery;
 using Store.State;
+using Store.State.Replicas;
 
 namespace Store.Node.Replication;
 

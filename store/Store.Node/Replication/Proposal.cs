@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.Replicas;
 
 namespace Store.Node.Replication;
 

@@ -1,5 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.Raft.Recovery;
 
 namespace Store.Node.Replication;
 

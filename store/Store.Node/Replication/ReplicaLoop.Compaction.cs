@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.Mvcc;
 
 namespace Store.Node.Replication;
 

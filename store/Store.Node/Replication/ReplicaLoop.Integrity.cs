@@ -1,7 +1,12 @@
 using System.Collections.Immutable;
 using Store.Node.Peers;
 using Store.Raft;
+using Store.Raft.Hosting;
 using Store.State;
+using Store.State.Integrity;
+using Store.State.Mvcc;
+using Store.State.Replicas;
+using Store.State.Views;
 using Store.Storage;
 
 namespace Store.Node.Replication;

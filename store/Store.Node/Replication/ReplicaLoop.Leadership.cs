@@ -1,4 +1,4 @@
-using Store.Raft;
+using Store.Raft.Hosting;
 
 namespace Store.Node.Replication;
 

@@ -2,6 +2,8 @@ using Google.Protobuf;
 using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
+using Store.State.Leases;
+using Store.State.Replicas;
 
 namespace Store.Node.Replication;
 

@@ -1,4 +1,4 @@
-using Store.State;
+using Store.State.Views;
 
 namespace Store.Node.Replication;
 

@@ -3,7 +3,10 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 using Store.State;
+using Store.State.Commands;
+using Store.State.Replicas;
 
 namespace Store.Node.Replication;
 

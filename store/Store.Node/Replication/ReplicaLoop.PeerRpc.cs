@@ -1,6 +1,7 @@
 using Store.Node.Peers;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 using Store.State;
 
 namespace Store.Node.Replication;

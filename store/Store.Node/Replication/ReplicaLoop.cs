@@ -7,7 +7,18 @@ using Store.Node.Peers;
 using Store.Node.Persistence;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Commands;
+using Store.State.Replicas;
+using Store.State.Requests;
+using Store.State.StateMachines;
+using Store.State.Tenants;
+using Store.State.Time;
+using Store.State.Views;
 using Store.Telemetry.Logging;
 using Store.Telemetry.Throttling;
 

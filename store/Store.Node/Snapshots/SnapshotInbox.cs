@@ -4,8 +4,11 @@ using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Snapshots;
 using Frames = System.Collections.Generic.IAsyncEnumerator<(
     Store.Node.Peers.FrameType Type,
     System.ReadOnlyMemory<byte> Payload

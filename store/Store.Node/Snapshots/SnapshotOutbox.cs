@@ -5,8 +5,9 @@ using Microsoft.Extensions.Logging;
 using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Raft;
-using Store.State;
+using Store.State.Replicas;
 using Store.Storage;
+using Store.Storage.Snapshots;
 
 namespace Store.Node.Snapshots;
 

@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
-using Store.State;
+using Store.State.Membership;
 
 namespace Store.Node.Versioning;
 

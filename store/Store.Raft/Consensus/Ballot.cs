@@ -1,4 +1,6 @@
-namespace Store.Raft;
+using Store.Raft.Membership;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Counts the votes in one election. Only the first response from each voter counts, and responses from non-voters are

@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// The role of a member that has started a new term, voted for itself and is requesting votes (Raft §5.2).

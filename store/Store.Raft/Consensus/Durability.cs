@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Tracks pending and completed disk writes, and the messages that wait for them. A message is deferred until all

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Counts ticks toward an election timeout. Each role picks a new random timeout in [T, 2T) so that members rarely

@@ -1,4 +1,7 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// The role of a member that replicates the leader's log, votes, and starts an election when it loses contact with the

@@ -1,4 +1,10 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.Raft.Replication;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// The role of the member that accepts, replicates and commits proposals (Raft §5.3). It also handles leadership

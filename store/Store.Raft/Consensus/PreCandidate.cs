@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// The role of a member that checks whether it could win an election before it increments its term (Raft dissertation

@@ -1,4 +1,9 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>Implements terms, voting and role transitions.</summary>
 public sealed partial class RaftNode

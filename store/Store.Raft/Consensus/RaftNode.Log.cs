@@ -1,4 +1,9 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Implements the follower side of replication: appending the leader's entries and advancing the commit index.

@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>Accumulates the outputs of the Raft core and returns them in batches as <see cref="Ready"/>.</summary>
 public sealed partial class RaftNode

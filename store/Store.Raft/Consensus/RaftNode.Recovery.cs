@@ -1,6 +1,11 @@
 using System.Collections.Immutable;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.Raft.Recovery;
 
-namespace Store.Raft;
+namespace Store.Raft.Consensus;
 
 /// <content>
 /// Implements recovery for a member that has lost log entries or its vote. See docs/design/recovery.md for the safety

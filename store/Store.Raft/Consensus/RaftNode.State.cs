@@ -1,4 +1,7 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+
+namespace Store.Raft.Consensus;
 
 /// <content>
 /// Provides allocation-free access to the state that the host reads in every loop iteration. <see cref="Status"/>

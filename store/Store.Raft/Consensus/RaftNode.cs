@@ -1,4 +1,9 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Implements the Raft consensus algorithm for one member. The host, which is the code that drives the node, passes in

@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.Raft.Replication;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// Implements the leader side of replication: tracks each follower's progress and decides what to send next (Raft

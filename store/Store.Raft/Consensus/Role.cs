@@ -1,4 +1,7 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Consensus;
 
 /// <summary>
 /// The base class for follower, candidate and leader behavior. Each role owns its role-specific state, which is

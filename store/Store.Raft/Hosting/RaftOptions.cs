@@ -1,4 +1,7 @@
-namespace Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+
+namespace Store.Raft.Hosting;
 
 /// <summary>
 /// The settings of a Raft node. Durations are measured in ticks, and one tick is the host's heartbeat interval.

@@ -1,4 +1,9 @@
-namespace Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.Raft.Recovery;
+
+namespace Store.Raft.Hosting;
 
 /// <summary>
 /// A batch of work that the host must perform for the Raft core. The parts of the batch can be processed independently.

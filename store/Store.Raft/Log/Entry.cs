@@ -1,4 +1,6 @@
-namespace Store.Raft;
+using Store.Raft.Membership;
+
+namespace Store.Raft.Log;
 
 /// <summary>The type of payload in a log entry.</summary>
 public enum EntryKind : byte

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Store.Raft;
+namespace Store.Raft.Log;
 
 /// <summary>
 /// Estimates the memory retained by consecutive entries. An entry's data is often a slice of a larger array that is

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Log;
 
 /// <summary>
 /// The state that must be durable before any message that depends on it is sent (Raft, figure 2, "persistent state").

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Log;
 
 /// <summary>
 /// The term and index of the last entry in a log. As in elections (Raft §5.4.1), positions are compared by term first

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Log;
 
 /// <summary>
 /// The in-memory Raft log. It is a ring buffer of the entries that follow the last snapshot or compaction point. The

@@ -1,4 +1,6 @@
-namespace Store.Raft;
+using Store.Raft.Membership;
+
+namespace Store.Raft.Log;
 
 /// <summary>
 /// Identifies the log position that a state machine snapshot covers (Raft §7). The snapshot data is transferred outside

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.Raft;
+namespace Store.Raft.Membership;
 
 /// <summary>The operation that a single-server membership change performs (Raft dissertation §4.1).</summary>
 public enum ConfigChangeKind : byte

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Store.Raft;
+namespace Store.Raft.Membership;
 
 /// <summary>
 /// The voters and learners of a cluster. The sets are sorted so that iteration order is deterministic and a simulation

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Membership;
 
 /// <summary>Provides majority quorum calculations.</summary>
 public static class Quorum

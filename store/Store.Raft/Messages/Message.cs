@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Store.Raft.Log;
 
-namespace Store.Raft;
+namespace Store.Raft.Messages;
 
 /// <summary>
 /// The base type of all messages exchanged between members. The set of message types is fixed, and each type declares

@@ -1,4 +1,7 @@
-namespace Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+
+namespace Store.Raft.Messages;
 
 /// <summary>
 /// Performs stateless validation of peer messages. Messages received from the network must be validated before they

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Recovery;
 
 /// <summary>
 /// The recovery progress of a member that has lost log entries or its vote. The numeric values are exported as a

@@ -1,4 +1,8 @@
-namespace Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
+namespace Store.Raft.Recovery;
 
 /// <summary>
 /// Tracks one round of requests from a recovering member and the latest response from each intact member.

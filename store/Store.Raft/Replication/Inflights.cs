@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Replication;
 
 /// <summary>
 /// Tracks the in-flight append messages to one follower, oldest first, and limits their count and total size.

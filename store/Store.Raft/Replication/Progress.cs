@@ -1,4 +1,6 @@
-namespace Store.Raft;
+using Store.Raft.Hosting;
+
+namespace Store.Raft.Replication;
 
 enum ProgressState
 {

@@ -1,4 +1,4 @@
-namespace Store.Raft;
+namespace Store.Raft.Replication;
 
 /// <summary>
 /// Tracks reads that are waiting for a quorum to confirm leadership (Raft dissertation §6.4). Reads that arrive while a

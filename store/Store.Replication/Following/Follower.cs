@@ -1,5 +1,8 @@
 using Store.Protocol.Replication;
 using Store.State;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Links;
 using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Following;

@@ -1,6 +1,8 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Replication.Following;
 

@@ -2,6 +2,8 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
 
 namespace Store.Replication.Following;
 

@@ -1,5 +1,5 @@
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Links;
 
 namespace Store.Replication.Following;
 

@@ -1,6 +1,6 @@
 using Store.Node.Replication;
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Keyspaces;
 using Store.Telemetry.Metrics;
 
 namespace Store.Replication.Service;

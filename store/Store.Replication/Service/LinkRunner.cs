@@ -3,7 +3,7 @@ using Store.Node.Replication;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.Replication.Sources;
-using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Replication.Service;
 

@@ -12,6 +12,9 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Replication.Service;
 

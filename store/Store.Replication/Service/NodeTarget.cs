@@ -6,6 +6,9 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Replication.Service;
 

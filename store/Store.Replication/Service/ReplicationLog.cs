@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Replication.Service;
 

@@ -3,7 +3,7 @@ using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Links;
 
 namespace Store.Replication.Sources;
 

@@ -9,7 +9,7 @@ using Store.Agent.Scratch;
 using Store.Agent.Targets;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
-using Store.State;
+using Store.State.Links;
 
 namespace Store.Replication.Sources;
 

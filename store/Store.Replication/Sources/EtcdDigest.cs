@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Links;
 
 namespace Store.Replication.Sources;
 

@@ -2,8 +2,9 @@ using System.Runtime.CompilerServices;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
-using Store.State;
-using Store.Storage;
+using Store.State.Links;
+using Store.State.Mvcc;
+using Store.Storage.Restore;
 
 namespace Store.Replication.Sources;
 

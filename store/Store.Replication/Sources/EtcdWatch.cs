@@ -5,7 +5,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
-using Store.State;
+using Store.State.Links;
 
 namespace Store.Replication.Sources;
 

@@ -5,7 +5,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Store.Net.Certificates;
 using Store.Rpc.Json;
-using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Audit;
 

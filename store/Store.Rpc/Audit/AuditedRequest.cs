@@ -4,7 +4,8 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Store.Rpc.Json;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Audit;
 

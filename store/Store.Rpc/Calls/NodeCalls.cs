@@ -5,6 +5,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Replicas;
 
 namespace Store.Rpc.Calls;
 

@@ -6,6 +6,7 @@ using Grpc.Core;
 using Store.Rpc.Audit;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Calls;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Calls;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.Rpc.FlowControl;
 

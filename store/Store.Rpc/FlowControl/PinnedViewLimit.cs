@@ -3,6 +3,7 @@ using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Views;
 
 namespace Store.Rpc.FlowControl;
 

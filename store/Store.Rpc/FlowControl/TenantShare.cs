@@ -1,4 +1,3 @@
-using Store.State;
 using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.FlowControl;

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http.Features;
 using Store.Net.Certificates;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.FlowControl;
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Json;
-using Store.State;
+using Store.State.Engine;
 using static Google.Protobuf.WireFormat;
 
 namespace Store.Rpc.Gateway;

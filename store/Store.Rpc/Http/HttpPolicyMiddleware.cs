@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Http;
 

@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using Store.Node.Replication;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Views;
 using Store.Telemetry.Metrics;
 
 namespace Store.Rpc.Monitoring;

@@ -1,7 +1,7 @@
 using Store.Node.Maintenance;
 using Store.Node.Replication;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
 using Store.Telemetry.Metrics;
 
 namespace Store.Rpc.Monitoring;

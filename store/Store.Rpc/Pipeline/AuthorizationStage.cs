@@ -1,6 +1,7 @@
 using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Pipeline;
 

@@ -4,7 +4,7 @@ using Store.Node.Replication;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.Engine;
 using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.Pipeline;

@@ -3,6 +3,8 @@ using Store.Protocol;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Pipeline;
 

@@ -2,6 +2,7 @@ using Store.Node.Replication;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.State;
+using Store.State.Quotas;
 
 namespace Store.Rpc.Pipeline;
 

@@ -6,6 +6,8 @@ using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Security;
 

@@ -1,4 +1,5 @@
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Security;
 

@@ -1,5 +1,6 @@
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Security;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Store.Node.Replication;
-using Store.State;
+using Store.State.Auth;
 
 namespace Store.Rpc.Security;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using Store.Net.Certificates;
 using Store.Protocol;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
 using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.Security;

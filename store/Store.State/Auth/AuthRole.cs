@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Store.State.Engine;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>
 /// Grants access to a single key or to the range [key, end). If the end is a single zero byte, the range has no upper

@@ -2,9 +2,11 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.State.Leases;
+using Store.State.Requests;
 using Kind = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>Authorizes commands and applies the commands that change users and roles.</summary>
 sealed class AuthRunner(AuthTable auth, LeaseTable leases)

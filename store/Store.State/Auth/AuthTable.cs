@@ -4,8 +4,10 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Keyspaces;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>
 /// Stores the applied users, roles and permissions. Each change creates a new <see cref="View"/> with a higher

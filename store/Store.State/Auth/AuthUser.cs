@@ -2,8 +2,9 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Google.Protobuf;
 using Store.Raft;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>A user account.</summary>
 /// <param name="PasswordHash">

@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using Google.Protobuf;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>
 /// An immutable view of the users, the roles, and whether authentication is enabled. It is part of every

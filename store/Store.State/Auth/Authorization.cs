@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Leases;
+
+namespace Store.State.Auth;
 
 /// <summary>
 /// The identity of a caller and the auth revision at which the caller was authenticated. An anonymous caller has an

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Leases;
+using Store.State.Mvcc;
+
+namespace Store.State.Auth;
 
 /// <summary>
 /// A set of keys stored as sorted, disjoint ranges, so that many permissions can be checked at once. For example,

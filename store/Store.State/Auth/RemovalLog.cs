@@ -1,8 +1,11 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>
 /// Keeps the definitions of removed tenants for incremental backups. Tenants have no revisions, so a backup otherwise

@@ -2,9 +2,10 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Leases;
 using Case = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>The role or permission that an operation requires.</summary>
 public enum AccessKind

@@ -1,7 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>Determines which roles qualify as role tenants.</summary>
 public static class RolePrefixes

@@ -1,6 +1,7 @@
+using Store.State.Keyspaces;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
-namespace Store.State;
+namespace Store.State.Auth;
 
 /// <summary>
 /// Adds a tenant to users and roles from another point in time, as a point-in-time restore and a salvage must. The

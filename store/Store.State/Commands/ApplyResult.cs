@@ -1,7 +1,10 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>The result of applying one log entry, which is identical on every member.</summary>
 /// <param name="RequestId">The request ID of the command, or zero if no request waits for the entry.</param>

@@ -3,9 +3,24 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Links;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
+using Store.State.Slicing;
+using Store.State.Tenants;
+using Store.State.Time;
+using Store.State.Writes;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>
 /// Applies one log entry to the writer's state and builds its response. The result must be the same on every member.

@@ -1,7 +1,8 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>Parses commands from log entries.</summary>
 public static class LoggedCommand

@@ -3,10 +3,14 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.State.Membership;
+using Store.State.Requests;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>
 /// Validates entries before they are appended to the Raft log. Every member applies every entry and replays it at

@@ -1,6 +1,8 @@
-using Store.Raft;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>
 /// Reads a put command directly from a log entry, without allocating protobuf objects. Most applied commands are puts.

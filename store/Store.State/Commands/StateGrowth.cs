@@ -1,8 +1,9 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Commands;
 
 /// <summary>
 /// The kinds of data that a command can add to <see cref="StateView.ResidentBytes"/>, in ascending order of impact.

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>
 /// Collects the engine writes for one batch of applied entries and adds each write to the running state hash. The hash

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>Encodes numbers in eight big-endian bytes, for rows that are rarely written.</summary>
 static class BigEndian

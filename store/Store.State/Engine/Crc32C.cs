@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>Computes CRC-32C (Castagnoli) checksums, using the CPU's CRC instruction if available.</summary>
 public static class Crc32C

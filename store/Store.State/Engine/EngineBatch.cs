@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>A list of writes that are applied atomically, in the order in which they were added.</summary>
 public sealed class EngineBatch

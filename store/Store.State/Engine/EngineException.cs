@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>The exception that is thrown when a storage operation fails.</summary>
 public class EngineException(string message, Exception? inner = null) : Exception(message, inner)

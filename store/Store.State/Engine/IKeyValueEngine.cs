@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>The tables of the engine. The numeric values are persisted and must not change.</summary>
 public enum Table : byte

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>
 /// Defines the keys of <see cref="Table.Meta"/>. The first byte identifies the kind of row. The keys are persisted, so

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>
 /// Gives one generation of views access to the engine. When a standby discards its data, the same row IDs come to mean

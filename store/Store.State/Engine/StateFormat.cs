@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>
 /// Defines the on-disk state formats and selects the format to write. A new format is used only after the cluster

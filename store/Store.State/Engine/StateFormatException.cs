@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>
 /// The exception that is thrown when the engine contains state in an unsupported format. The message is a single line

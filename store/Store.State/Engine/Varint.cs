@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Engine;
 
 /// <summary>Reads and writes protobuf varints for hand-written encoders and decoders.</summary>
 public static class Varint

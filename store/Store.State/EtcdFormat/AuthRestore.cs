@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Store.Protocol.Authpb;
+using Store.State.Auth;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Restores users, roles and permissions from an etcd backend. Throws <see cref="BackendFormatException"/> on invalid

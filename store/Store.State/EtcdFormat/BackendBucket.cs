@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// A bucket of etcd's backend, which is a named set of sorted key-value pairs. The pairs can be enumerated repeatedly

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>One full or incremental backup in a <see cref="BackendChain"/>.</summary>
 /// <param name="Read">

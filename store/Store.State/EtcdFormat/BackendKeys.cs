@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Defines etcd's bucket names, well-known keys and revision key encoding (see server/storage/schema in etcd).

@@ -1,6 +1,7 @@
 using Google.Protobuf;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Filters a backend to the keys of one range. Rows of other keys are kept with empty values, so that the revision

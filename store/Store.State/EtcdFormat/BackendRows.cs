@@ -1,10 +1,14 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
-using Store.Raft;
 using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Time;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Decodes and validates the rows of an etcd backend. Every row is validated here, because a snapshot is untrusted

@@ -4,8 +4,13 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Exports the state in the backend layout of etcd 3.6. Event log rows match etcd's rows except for their header, so a

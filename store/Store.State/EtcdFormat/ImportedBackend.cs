@@ -2,8 +2,12 @@ using System.Text;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
+using Store.State.History;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// The current keys and leases of an etcd backend, to be imported into a tenant. The constructor validates every row

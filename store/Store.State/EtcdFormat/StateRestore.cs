@@ -1,4 +1,8 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Mvcc;
+
+namespace Store.State.EtcdFormat;
 
 /// <summary>Controls how the restored state differs from the snapshot.</summary>
 /// <param name="BumpRevision">The amount to add to the latest revision.</param>

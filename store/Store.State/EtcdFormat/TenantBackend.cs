@@ -1,6 +1,10 @@
 using System.Text;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Exports one tenant in etcd's backend layout, as its clients see it. The result has the current keys with their

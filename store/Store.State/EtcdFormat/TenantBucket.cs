@@ -1,8 +1,11 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// The content of the bucket that StoreCluster adds to a snapshot for tenants. etcd ignores unknown buckets, so it
@@ -81,7 +84,7 @@ sealed class TenantBucket
     {
         var tenants = view.View.Auth.Tenants;
         yield return new(CatalogKey.ToArray(), tenants.Catalog.ToByteArray());
-        foreach (var (key, value) in after == State.Revision.None ? [] : view.RemovedTenants(after))
+        foreach (var (key, value) in after == Mvcc.Revision.None ? [] : view.RemovedTenants(after))
             yield return new((byte[])[.. RemovedPrefix, .. key], value);
         yield return new(RevisionKey.ToArray(), BigEndian.GetBytes(view.View.Revision.Value));
         foreach (var tenant in tenants.All.OrderBy(tenant => tenant.Id))

@@ -1,7 +1,11 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.EtcdFormat;
 
 /// <summary>
 /// Restores the tenants of a backend as they were at the revision of its keys. Throws

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>Collects the keys that a restore leaves unchanged, up to the number that fits in one response.</summary>
 public sealed class BoundedKeyList<T>

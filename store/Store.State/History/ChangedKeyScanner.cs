@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.History;
 
 /// <summary>A key whose latest change differs between two revisions.</summary>
 /// <param name="Before">The latest row at the earlier revision. Not set if the key has no history that old.</param>

@@ -1,6 +1,7 @@
 using System.Buffers;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>
 /// A key that differs between two revisions. <paramref name="Before"/> and <paramref name="After"/> are encoded

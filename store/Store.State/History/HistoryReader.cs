@@ -1,8 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Time;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>The reasons why a point in time cannot be resolved to a readable revision.</summary>
 public enum ResolveError

@@ -1,6 +1,9 @@
 using Google.Protobuf;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>The part of a key range's history that a caller may read.</summary>
 /// <param name="Horizon">The oldest revision that the caller may read, or -1 if nothing has been compacted.</param>

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.History;
 
 /// <summary>The changes of one key that the index contains, oldest first, without their values.</summary>
 /// <remarks>

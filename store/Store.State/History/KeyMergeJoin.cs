@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Mvccpb;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>
 /// The versions of one key in two states of the store. At least one of the two versions is not <c>null</c>.

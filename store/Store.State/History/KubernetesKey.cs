@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Unicode;
+using Store.State.Keyspaces;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>
 /// The storage key of a Kubernetes object: PREFIX/DIRECTORY/[NAMESPACE/]NAME. The prefix is the API server's

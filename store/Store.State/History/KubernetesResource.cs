@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>A Kubernetes resource type, as identified by the storage keys of its objects.</summary>
 /// <param name="Group">

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.History;
 
 /// <summary>Selects changes in a key range.</summary>
 /// <param name="After">Only changes after this revision are returned.</param>

@@ -1,7 +1,8 @@
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>The change that a restore makes to one key.</summary>
 /// <param name="Kind">The kind of change. It is <c>Created</c> for a deleted key that is restored.</param>

@@ -1,7 +1,8 @@
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.History;
 
 /// <summary>Defines how a restore treats each key, whether the values come from the store or from a backup.</summary>
 public static class RestoreRules

@@ -1,6 +1,6 @@
 using Store.Raft;
 
-namespace Store.State;
+namespace Store.State.Integrity;
 
 /// <summary>
 /// Stores the running hash after each recent entry, so that members can be compared at a common index.

@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.Raft.Membership;
 
-namespace Store.State;
+namespace Store.State.Integrity;
 
 /// <summary>
 /// Compares the state hashes of the members at one log index. The hash that a majority of the voters report is

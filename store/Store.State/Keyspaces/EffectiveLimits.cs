@@ -1,6 +1,6 @@
 using Store.Protocol.Tenants;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>A tenant's limits after defaults have been applied. <see cref="None"/> means no limit.</summary>
 public readonly record struct EffectiveLimits(

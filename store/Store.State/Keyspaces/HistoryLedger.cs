@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// Tracks how many superseded bytes a keyspace has above its history floor, and at which revisions they were

@@ -3,8 +3,10 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// Translates keys and lease IDs between a client's view and the cluster's single keyspace. Requests are translated

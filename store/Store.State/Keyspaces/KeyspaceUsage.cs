@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// What a tenant currently stores. For the keys outside all tenants, only <paramref name="History"/> is tracked.

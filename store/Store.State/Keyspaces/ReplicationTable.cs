@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// Stores the applied replication state. A link's position has its own row, because it changes with every step.

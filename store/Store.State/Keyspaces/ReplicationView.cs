@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>A link and its position. The messages must not be modified.</summary>
 /// <param name="Tenant">The ID of the tenant that follows the source, or 0 for the whole cluster.</param>

@@ -4,7 +4,7 @@ using Store.Protocol.History;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>Rewrites the keys and lease IDs of a client's request to their stored form, in place.</summary>
 public static class RequestTranslation

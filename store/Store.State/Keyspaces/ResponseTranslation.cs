@@ -5,7 +5,7 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// Rewrites the keys and lease IDs of a response to the client's form, in place. Range and watch responses that are

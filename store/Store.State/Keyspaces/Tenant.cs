@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>
 /// An immutable tenant definition. A tenant owns the keys under one prefix, and its users are those that hold its role.

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Google.Protobuf.Collections;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Keyspaces;
 
 /// <summary>An immutable set of tenants, with the cluster's tenant settings.</summary>
 public sealed record TenantDirectory

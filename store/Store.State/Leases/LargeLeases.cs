@@ -1,6 +1,6 @@
 using Store.Protocol.Etcdserverpb;
 
-namespace Store.State;
+namespace Store.State.Leases;
 
 /// <summary>
 /// Tracks leases that have a very large number of keys. When a lease expires, all of its keys are deleted in one

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Leases;
 
 /// <summary>
 /// Identifies a lease. Zero means no lease. Like etcdctl, <see cref="ToString"/> formats the ID in hexadecimal.

@@ -1,6 +1,7 @@
 using Google.Protobuf;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Leases;
 
 /// <summary>The replicated state of a lease. Only the leader tracks its expiration time.</summary>
 public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSeconds)

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Leases;
 
 /// <summary>
 /// Stores the replicated state of all leases: their IDs, TTLs and attached keys. Attachments are not persisted because

@@ -1,6 +1,8 @@
 using Store.Protocol.Replication;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Converts users, roles and tenants to and from the form in which they are replicated.</summary>
 static class AuthStates

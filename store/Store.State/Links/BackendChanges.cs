@@ -1,6 +1,9 @@
 using Store.Protocol.Replication;
+using Store.State.EtcdFormat;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Converts the buckets of an etcd backend to batches. Every kind of source copies through this class: a live state, an

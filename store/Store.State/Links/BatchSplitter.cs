@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Divides a batch into steps that each fit into a log entry and apply quickly.</summary>
 public static class BatchSplitter

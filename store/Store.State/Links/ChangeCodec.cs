@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>One change of a key in a batch.</summary>
 /// <param name="KeyValue">The encoded mvccpb.KeyValue. A deletion needs only the key.</param>

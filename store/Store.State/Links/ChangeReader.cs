@@ -1,7 +1,12 @@
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Serves a target's requests from one pinned view of the source, which has no incomplete revision.</summary>
 public sealed class ChangeReader

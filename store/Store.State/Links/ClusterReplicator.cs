@@ -1,8 +1,15 @@
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Writes;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Applies a source's changes to a standby, at the revisions that they have at the source.</summary>
 sealed class ClusterReplicator(

@@ -1,8 +1,12 @@
 using System.Buffers.Binary;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Hashes the current keys in a way that two copies can compare. Unlike HashKV, the result depends neither on

@@ -1,8 +1,12 @@
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Applies the source's side of a switchover. A fence belongs to one attempt of one target, so two targets cannot both

@@ -1,7 +1,13 @@
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
+using Store.State.Auth;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Quotas;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Applies replicated leases. Leases have no revisions, so a batch lists those that its changes refer to, and a

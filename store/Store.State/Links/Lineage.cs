@@ -1,6 +1,9 @@
 using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Membership;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>How the epochs of another cluster relate to this cluster's.</summary>
 public enum Kinship

@@ -1,6 +1,8 @@
 using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>What the follower does after it has contacted its source.</summary>
 public enum LinkAction

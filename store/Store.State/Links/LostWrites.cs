@@ -1,7 +1,11 @@
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Time;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Lists the changes that a former primary made after the last revision that was replicated.</summary>
 public static class LostWrites

@@ -1,7 +1,10 @@
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Decides whether a tenant can receive a move. The rules are checked on arrival and again when applied.

@@ -3,9 +3,11 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
 using Kind = Store.Protocol.Replicated.LinkStep.KindOneofCase;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <content>
 /// Applies the follower's steps. Each step is checked against the link as it is at that point in the log.

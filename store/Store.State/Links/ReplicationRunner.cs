@@ -3,9 +3,18 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
+using Store.State.Tenants;
+using Store.State.Writes;
 using Kind = Store.Protocol.Replicated.ReplicationCommand.KindOneofCase;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Applies the commands for replication between clusters. This part creates links and records what users request. The

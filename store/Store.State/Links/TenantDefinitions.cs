@@ -1,8 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Tenants;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>Copies a moving tenant's limits, endpoint and users, so that its credentials work at the target.</summary>
 sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)

@@ -1,7 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Writes;
 
-namespace Store.State;
+namespace Store.State.Links;
 
 /// <summary>
 /// Applies a source's changes to a tenant that is moving to this cluster. Each batch becomes one revision. Keys keep

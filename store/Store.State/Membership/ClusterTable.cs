@@ -5,8 +5,10 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>
 /// Stores the applied members, removed member IDs, alarms and cluster version. Each change creates a new

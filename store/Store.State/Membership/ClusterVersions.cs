@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>Determines the cluster version from the versions of the members.</summary>
 public static class ClusterVersions

@@ -3,7 +3,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>The replicated attributes of a cluster member.</summary>
 /// <param name="Name">

@@ -1,7 +1,8 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>
 /// Decides which disk space reports a member proposes. A full disk blocks writes that add data only if the affected

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>Validates downgrade requests and detects when a downgrade is complete.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>Determines the <see cref="ClusterView.Incarnation"/> that a cluster should have.</summary>
 /// <remarks>

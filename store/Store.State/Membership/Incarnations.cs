@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>Encodes the incarnations of a cluster as one row of 8-byte values, newest first.</summary>
 static class Incarnations

@@ -2,8 +2,9 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Membership;
 
-namespace Store.State;
+namespace Store.State.Membership;
 
 /// <summary>Builds etcd's membership messages.</summary>
 public static class MemberResponses

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Receives each change of a key before it is written.</summary>
 /// <param name="previous">The live entry that the change replaces.</param>

@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using Store.Raft;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Performs physical compaction in bounded steps. The compactor scans the changes between the previous and the new

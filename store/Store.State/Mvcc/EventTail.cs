@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// A size-bounded ring buffer of the most recent events, indexed by revision. It has one writer and any number of

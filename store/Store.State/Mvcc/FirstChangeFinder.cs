@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Finds the first change of a key range in the key index, without reading any rows.</summary>
 struct FirstChangeFinder(long from, long first) : IEntryVisitor

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Computes HashKV in the same way as etcd. The hash is a CRC-32C of the bucket name followed by the key and value of

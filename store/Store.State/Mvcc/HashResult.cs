@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 public readonly record struct HashResult(
     StoreError Error,

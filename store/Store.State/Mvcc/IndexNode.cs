@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// A node of the <see cref="KeyIndex"/>. A node can be modified in place only during the epoch in which it was created.

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Visits the keys of an index traversal. Returning <c>false</c> stops the traversal.</summary>
 interface IEntryVisitor

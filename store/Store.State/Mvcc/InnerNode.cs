@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// An inner node of the <see cref="KeyIndex"/>. Its children are either all leaves or all inner nodes.

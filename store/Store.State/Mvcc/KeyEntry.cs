@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>The latest change of a key, without its value.</summary>
 /// <param name="Create">

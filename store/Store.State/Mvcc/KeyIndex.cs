@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// The ordered key index, implemented as a copy-on-write B+tree whose nodes store key counts. A single writer modifies

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// A key range as specified in requests. It is either a single key or the range [from, to). If the range end is "\0",

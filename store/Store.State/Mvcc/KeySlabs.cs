@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Allocates memory for leaf keys from shared arrays called slabs. Slabs are large enough that the garbage collector

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>The keys in [From, To). If <paramref name="To"/> is <c>null</c>, the span has no upper bound.</summary>
 public readonly record struct KeySpan(ByteString From, ByteString? To)

@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Encodes and decodes mvccpb.KeyValue without the protobuf library. The output is identical to protobuf's, with fields

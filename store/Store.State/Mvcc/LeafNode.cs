@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// A leaf of the <see cref="KeyIndex"/>. A leaf stores its keys in two parts: the packed keys and a few recent changes.

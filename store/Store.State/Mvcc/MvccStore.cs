@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Implements the write path of the multi-version key-value store. All changes of one command share a main revision,

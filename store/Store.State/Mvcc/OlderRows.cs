@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>An earlier change of a key that compaction has not removed yet.</summary>
 readonly record struct OlderRow(RowId Id, bool Tombstone)

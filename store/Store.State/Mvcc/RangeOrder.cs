@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Verifies that keys from an external source form a valid range result. The keys must be within the range, sorted and

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Reads a range from a <see cref="PinnedView"/> in pages of bounded size.</summary>
 abstract class RangePages

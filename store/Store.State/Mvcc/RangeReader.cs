@@ -3,7 +3,7 @@ using Store.Raft;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Serves range reads from one index root, which belongs either to a view or to the writer during a transaction.

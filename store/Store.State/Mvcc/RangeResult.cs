@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>The result of a range request. The rows are mvccpb.KeyValue messages in wire format.</summary>
 public sealed record RangeResult(

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Estimates the size, in bytes, of the replicated state that must stay in memory.</summary>
 static class ResidentCost

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Estimates the memory of the rows in a response, within a factor of two.</summary>
 static class ResponseCost

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// The store's logical clock, which each write transaction increments. A new store is at revision 1, so the first write

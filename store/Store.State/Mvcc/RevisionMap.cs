@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Store.Protocol.Replication;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// An immutable map from every possible key to a revision, stored as a sorted list of segments. It represents both the

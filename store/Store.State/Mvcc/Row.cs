@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Store.Raft;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Encodes a row of <see cref="Table.Revisions"/>, which is a 24-byte header followed by the encoded KeyValue. The

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// The address of a row in the <see cref="ValueCache"/>. It is a plain integer so that the garbage collector has no

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using Store.Raft;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>Loads the row of a change from the cache or an underlying source.</summary>
 abstract class RowSource(ValueCache cache)

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Engine;
+
+namespace Store.State.Mvcc;
 
 /// <summary>The engine and the caches from which the writer and all readers of one state load rows.</summary>
 abstract class RowStorage

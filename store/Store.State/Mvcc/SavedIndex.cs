@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Serializes the key index at one revision into chunks for <see cref="IKeyValueEngine.Save"/>. With a saved index, a

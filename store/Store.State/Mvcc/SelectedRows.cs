@@ -2,7 +2,7 @@ using Store.Protocol.Etcdserverpb;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Filters and sorts the rows of an index traversal. If the request has a limit, only that many rows are kept in a

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// The separator keys of an inner node. Each separator is less than or equal to the first key of its child and greater

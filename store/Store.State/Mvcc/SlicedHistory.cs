@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Tracks the quota bytes that sliced revisions have superseded, until a compaction frees them. These bytes cannot be

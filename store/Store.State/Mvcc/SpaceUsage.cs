@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Tracks the bytes that count toward the quota. The value is the same on every member, regardless of physical

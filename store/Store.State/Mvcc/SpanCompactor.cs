@@ -1,6 +1,7 @@
 using Google.Protobuf;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Deletes the rows below the history floors that are higher than the lowest floor, which only happens with tenants.

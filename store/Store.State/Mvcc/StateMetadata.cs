@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using Store.Raft;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// The applied index, revisions, space usage and hash. They are stored in one row of <see cref="Table.Meta"/>, which is

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// A key change as it is stored in the event log and delivered to watchers. It is encoded once and shared by all

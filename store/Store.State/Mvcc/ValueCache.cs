@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Store.State;
+namespace Store.State.Mvcc;
 
 /// <summary>
 /// Caches encoded rows within a memory budget. Most cached rows are the latest row of their key. Rows are immutable, so

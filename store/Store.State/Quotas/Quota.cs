@@ -1,8 +1,11 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Quotas;
 
 /// <summary>
 /// Enforces the storage quota, which applies to live bytes. A write that exceeds the quota is rejected and raises the

@@ -1,7 +1,9 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Quotas;
 
 /// <summary>
 /// Decides which history to remove ahead of its retention period. The keyspace with the most history loses the older

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Mvcc;
+using Store.State.Views;
+
+namespace Store.State.Quotas;
 
 /// <summary>
 /// Computes thresholds for <see cref="StateView.ResidentBytes"/>. The limit passed to each method is

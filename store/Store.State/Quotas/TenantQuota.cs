@@ -1,6 +1,11 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Quotas;
 
 /// <summary>
 /// Enforces the quota and the lease limit on the requests of a tenant's users. Unlike <see cref="Quota"/>, it raises no

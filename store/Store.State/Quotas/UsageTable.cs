@@ -1,7 +1,12 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Quotas;
 
 /// <summary>
 /// Tracks the usage of each keyspace as changes are applied. Usage is attributed by key, regardless of who writes. A

@@ -4,8 +4,9 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Quotas;
 
 /// <summary>What a request counts toward its tenant's write rate.</summary>
 /// <param name="Data">The bytes that the request adds to the log and the history.</param>

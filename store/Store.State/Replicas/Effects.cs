@@ -1,7 +1,13 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.State.Auth;
+using Store.State.Commands;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// The work that the host must perform for the replica. The individual actions can run concurrently and in any order,

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Leases;
+
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Tracks lease expiration times, in ticks, while this member is the leader. The log records only the leases and their

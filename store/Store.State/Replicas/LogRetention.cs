@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.Raft.Consensus;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Decides how many applied entries to retain in the Raft log. Retained entries let a briefly disconnected follower

@@ -1,7 +1,10 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.State.Membership;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Validates a membership change before the leader proposes it. Checks that depend only on replicated state are

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Tracks the requests proposed by this member whose outcome is not known yet. All requests have the same timeout, so

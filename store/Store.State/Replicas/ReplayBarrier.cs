@@ -1,6 +1,8 @@
-using Store.Raft;
+using Store.Raft.Consensus;
+using Store.Raft.Log;
+using Store.Raft.Recovery;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Decides when a restarted member has applied everything that it may have served before, so that the revision and the

@@ -1,6 +1,6 @@
-using Store.Raft;
+using Store.Raft.Messages;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Keeps the Raft log within its memory limit when entries arrive faster than they can be committed, applied and

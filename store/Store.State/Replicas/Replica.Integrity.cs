@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Store.Raft;
+using Store.Raft.Messages;
+using Store.State.Integrity;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Detects members whose state has diverged. Every second, the leader requests each member's running hash at the

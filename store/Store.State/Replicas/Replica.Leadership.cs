@@ -3,8 +3,14 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Implements the leader's duties: expiring leases, checkpointing their remaining TTLs and updating the cluster

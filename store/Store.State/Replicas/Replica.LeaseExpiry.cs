@@ -1,8 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.State.Leases;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Revokes expired leases in batches. Each batch is proposed after the previous batch has been applied. The revocation

@@ -1,6 +1,8 @@
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Retries proposals that were lost in a leader change. No proposal is applied twice, for the following reasons:

@@ -1,8 +1,14 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.Raft.Recovery;
+using Store.State.Commands;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Replaces a state that is corrupt or has diverged:

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Times out rebuild attempts that cannot complete. A timeout is needed because a rebuilding member does not apply

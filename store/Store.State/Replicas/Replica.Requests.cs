@@ -1,8 +1,11 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Accepts proposals, membership changes, reads and leadership transfers, and handles their timeouts.

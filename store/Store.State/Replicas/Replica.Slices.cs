@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.State.Commands;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <content>
 /// Drives the sliced command (see <see cref="SliceRunner"/>), and proposes the commands that found their keys locked

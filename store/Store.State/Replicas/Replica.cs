@@ -2,8 +2,17 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Consensus;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.State.Auth;
+using Store.State.Commands;
+using Store.State.StateMachines;
+using Store.State.Time;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Combines the Raft core and the state machine of one member. The host provides inputs by calling methods, and all

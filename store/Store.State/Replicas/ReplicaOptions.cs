@@ -1,6 +1,7 @@
-using Store.Raft;
+using Store.Raft.Hosting;
+using Store.State.StateMachines;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// The settings of a replica. Durations are measured in Raft ticks (see <see cref="RaftOptions"/>), each of which lasts

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// The health of a member's state machine. The member votes and acknowledges entries in every condition, because its

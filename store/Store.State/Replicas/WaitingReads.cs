@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.Raft.Hosting;
 
-namespace Store.State;
+namespace Store.State.Replicas;
 
 /// <summary>
 /// Batches linearizable reads into ReadIndex rounds (Raft dissertation §6.4). Only one round is in progress at a time.

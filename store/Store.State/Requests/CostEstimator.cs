@@ -1,9 +1,10 @@
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>The estimated cost of applying a command.</summary>
 /// <param name="ResponseCost">

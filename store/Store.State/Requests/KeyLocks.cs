@@ -1,9 +1,11 @@
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Leases;
+using Store.State.Mvcc;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// The keys that a sliced command may still change. A request that reads or writes one of them must wait, because it

@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Engine;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// A PutRequest whose key and value point into the original buffer. Most writes are puts, and reading them from the

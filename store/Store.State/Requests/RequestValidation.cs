@@ -1,9 +1,11 @@
 using System.Text;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Leases;
+using Store.State.Mvcc;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Provides the request checks that do not depend on state. The server runs these checks before it serves a read or

@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Limits the memory used by the response to the command that is being applied. If no local request is waiting for the

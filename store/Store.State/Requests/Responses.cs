@@ -1,7 +1,8 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>Converts internal results to etcd response messages.</summary>
 static class Responses

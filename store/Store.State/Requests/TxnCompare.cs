@@ -1,8 +1,10 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 using CompareResult = Store.Protocol.Etcdserverpb.Compare.Types.CompareResult;
 using CompareTarget = Store.Protocol.Etcdserverpb.Compare.Types.CompareTarget;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Evaluates one comparison of a transaction. If the comparison has a range end, every key in the range must satisfy

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>The operations that a transaction can execute.</summary>
 interface ITxnOperations

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Counts the comparisons and operations of an encoded transaction without parsing it. Nested transactions are

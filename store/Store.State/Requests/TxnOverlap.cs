@@ -1,7 +1,8 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Checks that a transaction changes each key at most once. A transaction is rejected if it puts the same key twice or

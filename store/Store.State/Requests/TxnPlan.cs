@@ -1,6 +1,8 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Leases;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>
 /// Records which branches a transaction takes. All branches are selected before any operation runs, so the comparisons

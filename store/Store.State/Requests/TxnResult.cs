@@ -1,6 +1,6 @@
 using Store.Protocol.Etcdserverpb;
 
-namespace Store.State;
+namespace Store.State.Requests;
 
 /// <summary>The result of a read-only transaction.</summary>
 /// <param name="Response">The response with header.revision set, or <c>null</c> on error.</param>

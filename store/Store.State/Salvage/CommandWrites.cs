@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>
 /// Collects the key ranges that a command may write on any transaction branch, and the comparisons that select the

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+
+namespace Store.State.Salvage;
 
 /// <summary>
 /// Provides access to a damaged storage engine. Exposes the records that passed checksum verification and the key

@@ -1,7 +1,10 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>
 /// Finds the rows that are missing from a checkpoint and the keys that they affect, using the following evidence:

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.Salvage;
 
 /// <summary>
 /// A placeholder for a lost value whose key, revisions and lease are still known from the saved key index. The

@@ -1,6 +1,8 @@
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>
 /// The state as of one flush of the storage engine. Each flush writes the <see cref="MetaKeys.Applied"/> row, and older
@@ -87,16 +89,16 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, 
         var lacksFile = MayLackFile || (hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members)));
         bool IsLost(params byte[][] kinds) =>
             lacksFile || kinds.Any(kind => ranges.Exists(range => range.Overlaps(kind, MetaKeys.EndOf(kind))));
-        var lost = State.LostMetadata.None;
+        var lost = Salvage.LostMetadata.None;
         if (IsLost(MetaKeys.Leases))
-            lost |= State.LostMetadata.Leases;
+            lost |= Salvage.LostMetadata.Leases;
         if (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles, MetaKeys.TenantCatalog, MetaKeys.Tenants))
-            lost |= State.LostMetadata.Authentication;
+            lost |= Salvage.LostMetadata.Authentication;
         // Report damage to any other kind of row as a loss, including kinds that are added in the future. The exempt
         // kinds either have been reported above or do not affect the outcome of any command.
         byte[][] exempt = [MetaKeys.Leases, MetaKeys.Users, MetaKeys.Roles, MetaKeys.RevisionTimes];
         if (lacksFile || ranges.Exists(range => !exempt.Any(range.IsWithin)))
-            lost |= State.LostMetadata.Other;
+            lost |= Salvage.LostMetadata.Other;
         return lost;
     }
 

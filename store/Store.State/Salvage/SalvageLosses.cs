@@ -1,7 +1,8 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>Describes the data that a salvage could not recover.</summary>
 /// <param name="LostKeys">

@@ -1,8 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>
 /// Applies log entries to a state that may be incomplete, and tracks which keys cannot be trusted. If the extent of the

@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.Raft.Log;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>The recoverable part of a damaged Raft log.</summary>
 /// <param name="Entries">The intact entries in ascending order, possibly with gaps.</param>

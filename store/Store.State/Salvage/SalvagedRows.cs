@@ -1,7 +1,13 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>Copies salvaged rows into a working engine, so that a <see cref="StateMachine"/> can open them.</summary>
 sealed class SalvagedRows(IKeyValueEngine engine)

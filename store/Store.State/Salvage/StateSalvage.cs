@@ -1,7 +1,13 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Salvage;
 
 /// <summary>
 /// Rebuilds the most recent recoverable state from a damaged storage engine and a damaged Raft log. The salvage starts

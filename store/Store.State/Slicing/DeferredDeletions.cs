@@ -1,8 +1,11 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Writes;
 
-namespace Store.State;
+namespace Store.State.Slicing;
 
 /// <summary>
 /// Runs the operations of a command whose deletions are left to slices. Each deletion only counts its keys, in O(log n)

@@ -1,8 +1,13 @@
 using Google.Protobuf;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
+using Store.State.Auth;
+using Store.State.History;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Slicing;
 
 /// <summary>
 /// Applies a restore atomically in a single revision. A large restore makes two passes in slices: the first only plans,

@@ -1,9 +1,15 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Writes;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Slicing;
 
 /// <summary>
 /// Applies a command that changes many keys in slices, so that other commands can run in between. The command's own

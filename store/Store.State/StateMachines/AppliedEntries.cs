@@ -1,6 +1,6 @@
-using Store.Raft;
+using Store.Raft.Log;
 
-namespace Store.State;
+namespace Store.State.StateMachines;
 
 /// <summary>Describes a batch of entries that were applied together. Used for metrics.</summary>
 /// <param name="Operations">

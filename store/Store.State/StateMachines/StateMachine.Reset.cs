@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.StateMachines;
 
 /// <content>Discards the keys and leases when a standby begins to copy its source.</content>
 public sealed partial class StateMachine

@@ -1,6 +1,11 @@
-using Store.Raft;
+using Store.Raft.Log;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.StateMachines;
 
 /// <content>Reads snapshot metadata and switches to the new state after a snapshot is installed.</content>
 public sealed partial class StateMachine

@@ -4,8 +4,22 @@ using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Auth;
+using Store.State.Commands;
+using Store.State.Engine;
+using Store.State.Integrity;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
+using Store.State.Time;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.StateMachines;
 
 public sealed record StateOptions
 {

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>
 /// Groups the changes of a restore or import into batches that apply quickly, so that other tenants' requests are not

@@ -2,9 +2,14 @@ using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Writes;
 using Kind = Store.Protocol.Replicated.TenantCommand.KindOneofCase;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>Dispatches the commands that manage tenants.</summary>
 sealed class TenantCommands

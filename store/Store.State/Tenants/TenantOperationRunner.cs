@@ -2,8 +2,14 @@ using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Writes;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>
 /// Applies the steps of a restore, import or deletion. The first step fences the tenant, bounded batches change its

@@ -2,8 +2,14 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Tenants;
+using Store.State.History;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Views;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>
 /// Decides how the restore of a tenant changes each key, and adds up the result. Unlike the restore of a key range, it

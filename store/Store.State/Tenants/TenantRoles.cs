@@ -1,10 +1,13 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
-using static Store.State.RolePrefixes;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using static Store.State.Auth.RolePrefixes;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>
 /// Keeps tenants consistent with etcd's user and role commands. If role tenants are enabled, a role is a tenant for as

@@ -3,8 +3,15 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Tenants;
 
 /// <summary>
 /// Applies the commands that create and change tenants. Each command is validated completely before it changes

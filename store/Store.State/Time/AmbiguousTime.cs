@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>Builds the error message for a time that does not identify a single revision.</summary>
 public static class AmbiguousTime

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>
 /// Estimates the leader's clock by comparing the revision timestamps that this member applies with the local monotonic

@@ -1,6 +1,6 @@
 using Store.Protocol.Replicated;
 
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>
 /// A reading of a member's wall clock and monotonic clock. The monotonic clock distinguishes a wall clock jump from

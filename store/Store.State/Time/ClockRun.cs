@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>A run of consecutive history positions, such as revisions, whose recorded times do not decrease.</summary>
 /// <param name="FirstMs">The first recorded time, in milliseconds since the Unix epoch.</param>

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.Time;
 
 /// <summary>
 /// Looks up the times of many revisions in any order. Adjacent revisions share a timestamp (see

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+
+namespace Store.State.Time;
 
 /// <summary>
 /// Maps between revisions and wall-clock times. The mapping uses timestamps that are recorded once per second while

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+
+namespace Store.State.Time;
 
 /// <summary>
 /// Writes the timestamps that <see cref="RevisionTimeReader"/> reads. Timestamps are excluded from the running state

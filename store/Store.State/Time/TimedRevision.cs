@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>
 /// A timestamp that records which revision was current at a given time, according to the leader's clock.

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Time;
 
 /// <summary>
 /// Maps a time to a position, such as a revision, in a history whose timestamps may come from incorrect clocks. Only

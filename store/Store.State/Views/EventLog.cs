@@ -1,4 +1,8 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Watch;
+
+namespace Store.State.Views;
 
 /// <summary>
 /// Provides the changes from the compaction revision up to the latest published revision. Recent changes are read from

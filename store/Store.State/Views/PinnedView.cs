@@ -1,6 +1,10 @@
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Time;
 
-namespace Store.State;
+namespace Store.State.Views;
 
 /// <summary>
 /// Pairs a state view with an engine snapshot at the same log index. It is used by long-running readers, such as

@@ -1,8 +1,10 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Mvcc;
+using Store.State.Requests;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
-namespace Store.State;
+namespace Store.State.Views;
 
 /// <summary>One message of a RangeStream.</summary>
 /// <param name="KeyValues">The encoded mvccpb.KeyValue messages.</param>

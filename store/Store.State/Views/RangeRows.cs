@@ -1,7 +1,9 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Views;
 
 /// <summary>
 /// Streams the rows of a range. The total size is computed in advance, so that a response of any size can be written

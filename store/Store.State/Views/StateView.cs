@@ -2,8 +2,16 @@ using System.Collections.Immutable;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using Store.State.Time;
 
-namespace Store.State;
+namespace Store.State.Views;
 
 /// <summary>
 /// An immutable, thread-safe view of the state at one log index. A view can be retained indefinitely. If a snapshot is

@@ -1,4 +1,7 @@
-namespace Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+
+namespace Store.State.Views;
 
 /// <summary>The data shared by all views of one state: the latest view and the sources of rows and events.</summary>
 sealed class ViewSources : RowStorage

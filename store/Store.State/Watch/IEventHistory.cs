@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.Watch;
 
 /// <summary>
 /// Provides watchers with the changes that have not been compacted, oldest first. Implemented by <see cref="EventLog"/>

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Watch;
 
 /// <summary>
 /// An interval tree that finds the k ranges that contain a key in O(log n + k) time. It is an AVL tree ordered by range

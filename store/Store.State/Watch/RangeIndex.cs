@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Store.State;
+namespace Store.State.Watch;
 
 /// <summary>
 /// Finds the values registered for a key, using a hash table for single keys and an interval tree for ranges. The hash

@@ -1,6 +1,8 @@
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Watch;
 
 /// <summary>
 /// Tracks which streams watch which keys, and wakes a stream when one of its keys changes. A write affects only the

@@ -1,4 +1,4 @@
-namespace Store.State;
+namespace Store.State.Watch;
 
 /// <summary>
 /// The keys that a watcher observes. This can be a single key, the range [key, end), or all keys greater than or equal

@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Watch;
 
 public sealed partial class WatchStream
 {

@@ -1,4 +1,6 @@
-namespace Store.State;
+using Store.State.Mvcc;
+
+namespace Store.State.Watch;
 
 public sealed partial class WatchStream
 {

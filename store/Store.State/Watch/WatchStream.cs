@@ -1,6 +1,7 @@
 using Store.Raft;
+using Store.State.Mvcc;
 
-namespace Store.State;
+namespace Store.State.Watch;
 
 /// <summary>
 /// Limits how much a watch stream reads in one batch. Apart from the transport's buffer, a slow client can keep at most

@@ -1,7 +1,12 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Time;
 
-namespace Store.State;
+namespace Store.State.Writes;
 
 /// <summary>
 /// Applies the commands that raise compaction points and history floors. Clients cannot read below the compaction

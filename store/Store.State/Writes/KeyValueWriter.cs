@@ -2,8 +2,14 @@ using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
 
-namespace Store.State;
+namespace Store.State.Writes;
 
 /// <summary>
 /// Applies Put, DeleteRange and Txn requests to the writer's state and keeps lease attachments up to date.

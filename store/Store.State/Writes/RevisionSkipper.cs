@@ -1,4 +1,9 @@
-namespace Store.State;
+using Store.State.Auth;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+
+namespace Store.State.Writes;
 
 /// <summary>Raises the cluster's revision without a write, and records the gap.</summary>
 sealed class RevisionSkipper(MvccStore store, AuthTable auth, ReplicationTable replication)

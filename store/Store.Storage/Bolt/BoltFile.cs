@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>
 /// Reads a bbolt file one page at a time. The file is treated as untrusted, so out-of-bounds references and unsorted

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>
 /// Defines version 2 of the bbolt file format, which etcd uses for its backend and its snapshots. All numbers are

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
 using Store.Raft;
-using Store.State;
+using Store.State.EtcdFormat;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>
 /// The root page and size of a bbolt file, which are known once its pages have been laid out. For a small file, this

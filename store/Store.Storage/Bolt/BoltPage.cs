@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>
 /// A leaf or branch page under construction. An element that is larger than a page gets its own page with overflow

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Store.Raft;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>
 /// Bulk-loads a B+tree from sorted elements. Each leaf or branch page is emitted as soon as it is full, so only one

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Store.Storage;
+namespace Store.Storage.Bolt;
 
 /// <summary>Buffers consecutive pages in pooled memory, up to a size limit.</summary>
 sealed class PageBuffer(int maxBytes) : IDisposable

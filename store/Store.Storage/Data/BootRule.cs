@@ -1,7 +1,12 @@
 using Store.Protocol;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <summary>
 /// The initial state for the Raft core, and an optional repair that must be written to the WAL first.

@@ -1,9 +1,11 @@
 using System.Globalization;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <content>
 /// Stores the member's identity and peer addresses redundantly, so that they survive the corruption of any single file.

@@ -1,8 +1,14 @@
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <summary>Identifies the corrupt part of a data directory that prevents the member from starting.</summary>
 public enum CorruptPart

@@ -1,9 +1,14 @@
 using Microsoft.Win32.SafeHandles;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <summary>Identifies the cluster and the member that a data directory belongs to.</summary>
 public readonly record struct DataOwner(ulong ClusterId, NodeId Member)

@@ -1,7 +1,10 @@
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Views;
+using Store.Storage.Engine;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <summary>
 /// A read-only view of a data directory, which may be in use by a running member. Read failures are collected instead

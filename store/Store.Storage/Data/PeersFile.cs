@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Store.Raft;
-using Store.State;
+using Store.State.Membership;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Data;
 
 /// <summary>
 /// Stores a second copy of the member's identity and the addresses of its peers, so that the member can be rebuilt if

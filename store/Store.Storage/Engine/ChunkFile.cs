@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Reads and atomically replaces a file of chunks. Each chunk is prefixed with its length and CRC-32C (4 bytes each,

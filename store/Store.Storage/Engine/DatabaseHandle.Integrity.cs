@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using static Store.Storage.RocksApi;
+using static Store.Storage.Engine.RocksApi;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 sealed unsafe partial class DatabaseHandle
 {

@@ -1,6 +1,7 @@
 using System.Text;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Tracks whether a storage engine is known to be corrupt. Any thread can report corruption. The first report is

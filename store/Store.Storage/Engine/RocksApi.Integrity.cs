@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <content>Declares the functions for file checksums, background errors and runtime options.</content>
 static unsafe partial class RocksApi

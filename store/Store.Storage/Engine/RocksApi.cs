@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Declares the functions of the RocksDB C API (rocksdb/c.h) that the store uses. The RocksDB package supplies the

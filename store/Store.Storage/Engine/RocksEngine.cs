@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Store.Protocol;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 public sealed record RocksOptions
 {

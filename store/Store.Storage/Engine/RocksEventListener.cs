@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
-using static Store.Storage.RocksApi;
+using Store.Storage.Files;
+using static Store.Storage.Engine.RocksApi;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>Receives events from RocksDB's background jobs on their threads.</summary>
 /// <param name="corruption">

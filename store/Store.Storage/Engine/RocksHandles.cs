@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Store.State;
-using static Store.Storage.RocksApi;
+using Store.State.Engine;
+using Store.Storage.Files;
+using static Store.Storage.Engine.RocksApi;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// A reference-counted native object. It is freed when its owner and all users have released it, or by the finalizer.

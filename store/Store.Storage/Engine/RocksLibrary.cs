@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Loads the RocksDB library that a published executable embeds, so that the executable works when it is copied alone.

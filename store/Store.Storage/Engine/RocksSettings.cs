@@ -1,7 +1,8 @@
-using Store.State;
-using static Store.Storage.RocksApi;
+using Store.State.Engine;
+using Store.Storage.Files;
+using static Store.Storage.Engine.RocksApi;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// The native RocksDB options, which are copied when a database is opened. They are sized for members with a few

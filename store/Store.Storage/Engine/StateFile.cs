@@ -1,4 +1,4 @@
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>The name, size and checksum of a live RocksDB file, as recorded when it was written.</summary>
 /// <param name="Crc">The CRC-32C of the whole file for an SST file, or <c>null</c> for other files.</param>

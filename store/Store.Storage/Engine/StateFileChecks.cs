@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Verifies state files against the checksums that were computed when they were written. Each method throws

@@ -1,6 +1,7 @@
 using System.Text;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Engine;
 
 /// <summary>
 /// Performs one scrub of the files of an open engine. Corrupt SST files are reported to the engine. The other files can

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Store.Protocol;
-using Store.State;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Reads and atomically writes small, human-readable files of "name value" lines. The last line contains the CRC of the

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Store.Protocol;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Provides durable file operations. Every failure is thrown as a <see cref="StorageException"/> that identifies the

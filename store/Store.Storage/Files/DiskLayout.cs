@@ -1,4 +1,4 @@
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Derives size limits from the size of a file system, so that any single write operation fits within the

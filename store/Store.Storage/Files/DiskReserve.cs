@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Preallocates disk space and inodes so that a member can still start, delete keys and compact when the disk is full.

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Frees the space of a large file in small steps. On a file system that is mounted with <c>discard</c>, freeing it at

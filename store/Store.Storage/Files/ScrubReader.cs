@@ -1,4 +1,4 @@
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>Reads files back from the disk to verify them, one at a time.</summary>
 /// <param name="pace">Called with the size of each read, in bytes. It may block, or throw to cancel.</param>

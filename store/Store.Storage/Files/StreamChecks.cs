@@ -1,6 +1,6 @@
-using Store.State;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>Compares and checksums the content of a file of any format.</summary>
 static class StreamChecks

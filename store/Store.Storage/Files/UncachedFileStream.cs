@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// Reads a file sequentially with direct I/O (O_DIRECT). Reading through the page cache would hide on-disk corruption

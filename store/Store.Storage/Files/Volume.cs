@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Store.Storage;
+namespace Store.Storage.Files;
 
 /// <summary>
 /// The capacity of a file system at one point in time. The values come from statfs(2), which needs neither /proc nor a

@@ -1,7 +1,10 @@
 using System.Buffers.Binary;
-using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Storage.Data;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Restore;
 
 /// <summary>
 /// Converts a data directory that <c>etcdutl snapshot restore</c> has just created, so that recovery playbooks written

@@ -1,8 +1,11 @@
 using System.Text;
 using Google.Protobuf;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Data;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Restore;
 
 /// <summary>
 /// The WAL that <c>etcdutl snapshot restore</c> writes: the IDs, one committed entry in term 1 for each member, and a

@@ -1,8 +1,11 @@
 using System.Security.Cryptography;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.Storage.Bolt;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Restore;
 
 /// <summary>The information that <c>etcdutl snapshot status</c> reports for a snapshot.</summary>
 /// <param name="Hash">The CRC-32C of all bucket names, keys and values.</param>

@@ -1,7 +1,11 @@
-using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.State.EtcdFormat;
+using Store.Storage.Data;
+using Store.Storage.Files;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Restore;
 
 /// <summary>
 /// Creates the data directory for one member of a new cluster from a snapshot, like <c>etcdutl snapshot restore</c>.

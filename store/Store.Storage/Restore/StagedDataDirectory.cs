@@ -1,7 +1,10 @@
-using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.State.EtcdFormat;
+using Store.State.StateMachines;
+using Store.Storage.Data;
 
-namespace Store.Storage;
+namespace Store.Storage.Restore;
 
 /// <summary>
 /// Represents the data directory of a new member while a restore is in progress. The directory has no identity until

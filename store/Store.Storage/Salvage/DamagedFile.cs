@@ -1,4 +1,6 @@
-namespace Store.Storage;
+using Store.Storage.Files;
+
+namespace Store.Storage.Salvage;
 
 /// <summary>The content of a file that was read from a possibly failing disk.</summary>
 /// <param name="Bytes">The file content, with unreadable pages filled with zeros.</param>

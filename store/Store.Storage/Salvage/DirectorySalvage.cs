@@ -1,9 +1,16 @@
 using System.Text;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.State.EtcdFormat;
+using Store.State.Salvage;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Restore;
+using Store.Storage.Snapshots;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Recovers the intact data from a data directory and writes it to a new directory. The original is opened read-only.

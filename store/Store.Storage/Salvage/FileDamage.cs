@@ -1,4 +1,4 @@
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Describes a damaged or missing file. Damage does not necessarily mean data loss, because another file may contain

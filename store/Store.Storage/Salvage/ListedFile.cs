@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
-using static Store.Storage.RocksApi;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using static Store.Storage.Engine.RocksApi;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>The metadata of a table file that is listed in RocksDB's MANIFEST.</summary>
 sealed partial record ListedFile(string Name, byte[] FirstKey, byte[] LastKey, ulong FirstSequence)

@@ -1,6 +1,6 @@
-using Store.State;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Decodes an LZ4 block that is prefixed with its decoded size. Unlike library decoders, it detects where the input

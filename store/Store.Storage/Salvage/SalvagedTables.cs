@@ -1,7 +1,10 @@
 using System.Text;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Salvage;
+using Store.Storage.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Merges the table files of a damaged RocksDB directory without opening the database. The MANIFEST is optional and is

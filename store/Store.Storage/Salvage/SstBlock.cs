@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
-using Store.State;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// The location of one block in a RocksDB table file (block-based table, format versions 6 and 7).

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Salvage;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Reads the intact blocks of a RocksDB table file. RocksDB's own repair is unsuitable for this purpose. It discards an
@@ -58,7 +60,7 @@ sealed class SstFile
     /// Returns the table to which a key belongs. Revision keys start with a zero byte, and <see cref="MetaKeys"/> do
     /// not.
     /// </summary>
-    internal static Table TableOf(byte[] key) => key is [0, ..] ? State.Table.Revisions : State.Table.Meta;
+    internal static Table TableOf(byte[] key) => key is [0, ..] ? State.Engine.Table.Revisions : State.Engine.Table.Meta;
 
     /// <summary>Returns the intact records in key order, newest first within each key.</summary>
     internal IEnumerable<SalvagedRecord> Records()

@@ -1,9 +1,13 @@
 using System.Buffers.Binary;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.State.Salvage;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
-namespace Store.Storage;
+namespace Store.Storage.Salvage;
 
 /// <summary>
 /// Reads every intact record of a damaged WAL. Unlike <see cref="WalRecovery"/>, which stops at the first damaged

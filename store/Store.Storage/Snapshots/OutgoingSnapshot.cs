@@ -1,7 +1,9 @@
 using Store.Protocol;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.Storage.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// Represents a checkpoint of the state that a <see cref="SnapshotSender"/> can send any number of times. Dispose it

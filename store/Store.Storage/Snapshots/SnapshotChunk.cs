@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// The kinds of chunks in a snapshot transfer, listed in the order in which they are sent. Each chunk is a separate

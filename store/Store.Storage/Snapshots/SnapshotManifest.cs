@@ -1,6 +1,8 @@
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>Describes one file of a snapshot.</summary>
 readonly record struct SnapshotPart(string Name, long SizeBytes, uint Crc);

@@ -2,10 +2,11 @@ using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Store.Protocol;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// Receives the chunks of one snapshot and writes its files to a directory. The input is untrusted, so the order, file

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// Streams the state to one receiver in one or more rounds of chunks. Each round describes a complete checkpoint but

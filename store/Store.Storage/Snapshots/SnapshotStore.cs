@@ -1,7 +1,10 @@
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.Storage.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// Represents a snapshot that has been fully received and is durable, but is not installed yet. The caller must report

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Store.Protocol;
 using Store.Raft;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Snapshots;
 
 /// <summary>
 /// Manages the directories under member/state. The file "current" names the active engine directory. Atomically

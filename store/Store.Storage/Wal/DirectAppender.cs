@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Appends to a preallocated file with direct I/O (O_DIRECT). The WAL is synced after every write and read only at

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Defines the format of a WAL record, the atomic unit that one sync makes durable. Each record starts at a sector
@@ -147,7 +148,7 @@ enum FrameItem : byte
     Opening = 4,
 
     /// <summary>
-    /// A marker that sets <see cref="Raft.HardState.Recovering"/> in the preceding hard state. It has no content.
+    /// A marker that sets <see cref="HardState.Recovering"/> in the preceding hard state. It has no content.
     /// </summary>
     Recovering = 5,
 }

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Store.Raft;
+using Store.Raft.Log;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Reads the items in one record's payload. The reader takes ownership of the bytes, because the returned entries are

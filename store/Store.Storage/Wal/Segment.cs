@@ -4,9 +4,10 @@ using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>Identifies the cluster and member that own a WAL. If both IDs are zero, ownership is not checked.</summary>
 public readonly record struct WalIdentity(ulong ClusterId, ulong MemberId);

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// A WAL segment loaded into native memory, so that startup leaves no garbage on the managed heap. The newest segment

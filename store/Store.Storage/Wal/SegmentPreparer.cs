@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Creates the next segment file in advance by filling it with zeros and syncing it. Appends then do not change file

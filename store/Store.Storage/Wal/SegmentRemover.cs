@@ -1,4 +1,6 @@
-namespace Store.Storage;
+using Store.Storage.Files;
+
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Deletes old segments in the background, because each is freed gradually as an <see cref="ObsoleteFile"/>.

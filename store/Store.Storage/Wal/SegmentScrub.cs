@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>Describes one segment of an open WAL.</summary>
 /// <param name="WrittenBytes">

@@ -1,4 +1,6 @@
-namespace Store.Storage;
+using Store.Storage.Files;
+
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Manages the files in a WAL directory. With --wal-dir, the directory may previously have been used by etcd. etcd's

@@ -1,7 +1,9 @@
 using Store.Protocol;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 /// <summary>
 /// Describes where the newest segment ends. Contains the end offset of the intact records and the end offset of any

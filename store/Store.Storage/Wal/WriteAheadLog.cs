@@ -1,7 +1,11 @@
 using System.Diagnostics;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Storage.Files;
 
-namespace Store.Storage;
+namespace Store.Storage.Wal;
 
 public sealed record WalOptions
 {

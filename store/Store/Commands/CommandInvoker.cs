@@ -7,7 +7,7 @@ using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
 using Store.Startup;
-using Store.State;
+using Store.State.Engine;
 using Store.Storage;
 
 namespace Store.Commands;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Commands;
 

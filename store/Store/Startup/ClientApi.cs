@@ -38,7 +38,7 @@ using Store.Rpc.Security;
 using Store.Rpc.SlowLog;
 using Store.Rpc.Transports;
 using Store.Rpc.Wire;
-using Store.State;
+using Store.State.Requests;
 using TenantState = Store.Protocol.Tenants.TenantState;
 
 namespace Store.Startup;

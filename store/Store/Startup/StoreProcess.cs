@@ -15,6 +15,7 @@ using Store.Protocol;
 using Store.Rpc.Audit;
 using Store.Rpc.Wire;
 using Store.State;
+using Store.State.Engine;
 using Store.Storage;
 using Store.Telemetry.Logging;
 using Store.Telemetry.Tracing;

@@ -4,8 +4,8 @@ using System.Text;
 using Google.Protobuf;
 using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Bolt;
 
 namespace EndToEnd.Tests;
 

@@ -5,6 +5,7 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Auth;
 using Testing.Load;
 using Xunit;
 
@@ -63,7 +64,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         await using var cluster = await TenantCluster.StartAsync(1, tls: false, Cancellation);
         var (tenant, neighbor) = (await cluster.CreateTenantAsync("a"), await cluster.CreateTenantAsync("b"));
         await cluster.Root.Auth.UserGrantRoleAsync(
-            new() { User = "a", Role = Store.State.AuthView.History },
+            new() { User = "a", Role = AuthView.History },
             cancellationToken: Cancellation
         );
         var revision = await neighbor.PutAsync("key", "old");

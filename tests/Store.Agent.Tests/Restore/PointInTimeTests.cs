@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
-using Store.State;
+using Store.State.Leases;
 using Xunit;
 
 namespace Store.Agent.Tests;

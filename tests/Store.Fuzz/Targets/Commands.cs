@@ -2,8 +2,13 @@ using System.Buffers;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Requests;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Fuzz;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.History.KubernetesRestore;
-using Store.State;
+using Store.State.History;
 
 namespace Store.Fuzz;
 
@@ -137,8 +137,8 @@ sealed class KubernetesValues : Parser
 
     static byte[] Varint(ulong number)
     {
-        var bytes = new byte[State.Varint.Size(number)];
-        _ = State.Varint.Write(bytes.AsSpan(), number);
+        var bytes = new byte[Varint.Size(number)];
+        _ = Varint.Write(bytes.AsSpan(), number);
         return bytes;
     }
 }

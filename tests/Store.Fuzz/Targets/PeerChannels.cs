@@ -1,6 +1,7 @@
 using System.Buffers;
 using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
+using Store.Storage.Snapshots;
 
 namespace Store.Fuzz;
 
@@ -34,7 +35,7 @@ sealed class PeerChannels : Parser
         yield return Records.Join(
             [(byte)PeerChannel.Snapshot],
             [(byte)FrameType.SnapshotBegin, 2, .. new byte[7]],
-            [(byte)FrameType.SnapshotChunk, .. Storage.SnapshotChunk.Create(Storage.SnapshotChunkKind.End, 0, [])],
+            [(byte)FrameType.SnapshotChunk, .. SnapshotChunk.Create(SnapshotChunkKind.End, 0, [])],
             [(byte)FrameType.SnapshotEnd]
         );
     }

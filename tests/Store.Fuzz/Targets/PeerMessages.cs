@@ -4,6 +4,9 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Node.Peers;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
 
 namespace Store.Fuzz;
 

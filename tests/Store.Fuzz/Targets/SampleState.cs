@@ -1,8 +1,13 @@
 using Google.Protobuf;
 using Store.History.Cli;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.State.History;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Fuzz;
 

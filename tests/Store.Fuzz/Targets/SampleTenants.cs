@@ -3,7 +3,7 @@ using Store.Protocol.Authpb;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Fuzz;
 

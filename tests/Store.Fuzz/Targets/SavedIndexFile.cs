@@ -1,4 +1,4 @@
-using Store.Storage;
+using Store.Storage.Engine;
 
 namespace Store.Fuzz;
 

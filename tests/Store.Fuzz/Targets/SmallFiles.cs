@@ -1,5 +1,7 @@
-using Store.State;
+using Store.State.Engine;
 using Store.Storage;
+using Store.Storage.Data;
+using Store.Storage.Snapshots;
 
 namespace Store.Fuzz;
 

@@ -1,5 +1,6 @@
-using Store.State;
+using Store.State.Engine;
 using Store.Storage;
+using Store.Storage.Snapshots;
 
 namespace Store.Fuzz;
 

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.EtcdFormat;
 using Store.Storage;
+using Store.Storage.Bolt;
+using Store.Storage.Restore;
 
 namespace Store.Fuzz;
 

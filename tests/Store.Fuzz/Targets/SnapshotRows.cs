@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.State;
+using Store.State.EtcdFormat;
 
 namespace Store.Fuzz;
 

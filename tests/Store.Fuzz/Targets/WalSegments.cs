@@ -1,6 +1,9 @@
 using System.Buffers.Binary;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 using Store.Storage;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
 namespace Store.Fuzz;
 

@@ -1,3 +1,7 @@
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
 namespace Store.Raft.Tests;
 
 public sealed class MessageValidatorTests

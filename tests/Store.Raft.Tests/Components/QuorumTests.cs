@@ -1,3 +1,5 @@
+using Store.Raft.Membership;
+
 namespace Store.Raft.Tests;
 
 public sealed class QuorumTests

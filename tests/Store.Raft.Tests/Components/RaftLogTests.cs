@@ -1,3 +1,6 @@
+using Store.Raft.Log;
+using Store.Raft.Membership;
+
 namespace Store.Raft.Tests;
 
 public sealed class RaftLogTests

@@ -1,3 +1,8 @@
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Messages;
+using Store.Raft.Recovery;
+
 namespace Store.Raft.Tests;
 
 /// <summary>

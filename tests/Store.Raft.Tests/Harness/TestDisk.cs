@@ -1,3 +1,7 @@
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+
 namespace Store.Raft.Tests;
 
 /// <summary>

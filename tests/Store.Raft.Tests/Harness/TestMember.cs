@@ -1,4 +1,8 @@
 using System.Text;
+using Store.Raft.Consensus;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 
 namespace Store.Raft.Tests;
 

@@ -1,3 +1,9 @@
+using Store.Raft.Consensus;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
 namespace Store.Raft.Tests;
 
 /// <summary>

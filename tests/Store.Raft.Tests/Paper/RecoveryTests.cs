@@ -1,3 +1,8 @@
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.Raft.Recovery;
+
 namespace Store.Raft.Tests;
 
 /// <summary>Tests the recovery of a member that has lost its Raft log and its persisted vote.</summary>

@@ -1,3 +1,6 @@
+using Store.Raft.Hosting;
+using Store.Raft.Messages;
+
 namespace Store.Raft.Tests;
 
 /// <summary>Tests log replication (Raft §5.3).</summary>

@@ -1,3 +1,9 @@
+using Store.Raft.Consensus;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+
 namespace Store.Raft.Tests;
 
 /// <summary>Tests Raft §5.3 and §5.4 on a single member. The test plays the role of its peers.</summary>

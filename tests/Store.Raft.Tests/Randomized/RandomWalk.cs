@@ -1,3 +1,7 @@
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
+using Store.Raft.Recovery;
+
 namespace Store.Raft.Tests;
 
 /// <summary>

@@ -1,4 +1,8 @@
 using System.Text;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
 
 namespace Store.Raft.Tests;
 

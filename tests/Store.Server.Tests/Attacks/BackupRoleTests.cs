@@ -7,7 +7,7 @@ using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
-using Store.State;
+using Store.State.Auth;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
 using Links = Store.Protocol.Replication;

@@ -5,6 +5,7 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Raft;
+using Store.Raft.Hosting;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;

@@ -4,7 +4,7 @@ using Store.History.Backups;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Auth;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
 

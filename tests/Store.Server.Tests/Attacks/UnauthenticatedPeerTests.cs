@@ -6,6 +6,9 @@ using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
 using Store.State;
 using Xunit;
 

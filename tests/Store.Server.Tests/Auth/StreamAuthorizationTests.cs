@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Store.Rpc.Security;
 using Store.State;
+using Store.State.Auth;
 using Xunit;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 

@@ -1,5 +1,5 @@
 using Store.Node.Maintenance;
-using Store.State;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.Server.Tests;

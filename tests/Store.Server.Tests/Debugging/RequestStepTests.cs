@@ -6,7 +6,7 @@ using Store.Api.Kv;
 using Store.Node.Clocks;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Log;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Xunit;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Store.History.Service;
 using Store.Protocol.History;
+using Store.State.Auth;
 using Xunit;
 using static Store.Protocol.History.UsageRequest.Types;
 using static Store.Server.Tests.StoredObjects;
@@ -194,7 +195,7 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
         await tenant.RemoveAsync("/c/a");
         await tenant.Kv.CompactAsync(new() { Revision = await tenant.PutAsync("/d", "") }, cancellationToken: Token);
         var hidden = await ActivityAsync(tenant, "/c/");
-        Assert.Equal((0, State.AuthView.History), (hidden.Groups.Count, hidden.RequiredRole));
+        Assert.Equal((0, AuthView.History), (hidden.Groups.Count, hidden.RequiredRole));
 
         await Root.Auth.UserGrantRoleAsync(
             new() { User = "compacted", Role = hidden.RequiredRole },

@@ -5,7 +5,7 @@ using Store.History.Kubernetes;
 using Store.History.KubernetesApi;
 using Store.History.KubernetesRestore;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.History;
 using Xunit;
 using static Store.Server.Tests.KubernetesStoreTestBase;
 

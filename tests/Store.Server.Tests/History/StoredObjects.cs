@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -37,7 +38,7 @@ static class StoredObjects
 
     public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
-    public static ByteString EndOf(string prefix) => State.KeySpan.OfPrefix(Bytes(prefix)).RangeEnd;
+    public static ByteString EndOf(string prefix) => KeySpan.OfPrefix(Bytes(prefix)).RangeEnd;
 
     public static async Task<long> RemoveAsync(this UserClient client, string key, bool isPrefix = false)
     {

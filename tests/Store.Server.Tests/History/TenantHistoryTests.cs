@@ -5,7 +5,7 @@ using Grpc.Core;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
-using Store.State;
+using Store.State.Auth;
 using Xunit;
 using static Store.Server.Tests.AuthEnabledStore;
 

@@ -1,6 +1,6 @@
 using Store.Commands.Kubeadm;
 using Store.Commands.Migrate;
-using Store.Storage;
+using Store.Storage.Files;
 using Xunit;
 
 namespace Store.Server.Tests;

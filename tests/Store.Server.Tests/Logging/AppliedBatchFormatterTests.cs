@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,6 +1,6 @@
 using Store.Node.Configuration;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Membership;
 using Store.State;
 using Xunit;
 

@@ -1,5 +1,8 @@
 using Store.Node.Bootstrap;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 using Xunit;
 
 namespace Store.Server.Tests;

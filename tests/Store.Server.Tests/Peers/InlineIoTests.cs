@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Store.Net.Dialing;
 using Store.Node.Peers;
 using Store.Raft;
+using Store.Raft.Messages;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

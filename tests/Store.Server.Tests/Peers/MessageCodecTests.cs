@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Store.Node.Peers;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -6,9 +6,10 @@ using Store.Net.Certificates;
 using Store.Node;
 using Store.Node.Configuration;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Hosting;
 using Store.Startup;
 using Store.State;
+using Store.State.Replicas;
 using Xunit;
 
 namespace Store.Server.Tests;

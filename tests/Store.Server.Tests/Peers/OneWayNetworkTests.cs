@@ -7,7 +7,7 @@ using Store.Net.Dialing;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
-using Store.Raft;
+using Store.Raft.Membership;
 using Store.State;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;

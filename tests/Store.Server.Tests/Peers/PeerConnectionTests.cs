@@ -8,7 +8,9 @@ using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Membership;
 using Store.State;
+using Store.State.Leases;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

@@ -3,8 +3,9 @@ using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Node;
 using Store.Node.Bootstrap;
-using Store.State;
-using Store.Storage;
+using Store.Raft.Hosting;
+using Store.State.EtcdFormat;
+using Store.Storage.Restore;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 
@@ -45,7 +46,7 @@ public sealed class RestoredClusterTests
         Assert.Equal([1, 1], new[] { 0, 1 }.Select(i => Count(cluster[i])));
 
         ServerOptions Options(int i) => cluster.Options(i, [0, 1, 2]);
-        bool IsLeader(int i) => cluster[i].Loop.Status.Role == Raft.RaftRole.Leader;
+        bool IsLeader(int i) => cluster[i].Loop.Status.Role == RaftRole.Leader;
     }
 
     static Dictionary<string, List<BackendPair>> Save(StoreNode node)

@@ -6,7 +6,8 @@ using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Node.Snapshots;
 using Store.Raft;
-using Store.Storage;
+using Store.Raft.Messages;
+using Store.Storage.Data;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -10,9 +10,12 @@ using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Membership;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Leases;
+using Store.State.Replicas;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

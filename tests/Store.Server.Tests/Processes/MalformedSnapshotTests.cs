@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Bolt;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -6,7 +6,10 @@ using Store.Node.Peers;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Messages;
 using Store.State;
+using Store.State.Replicas;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

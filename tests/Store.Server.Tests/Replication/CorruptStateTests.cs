@@ -1,6 +1,7 @@
 using Store.Node;
 using Store.Node.Configuration;
 using Store.State;
+using Store.State.Replicas;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

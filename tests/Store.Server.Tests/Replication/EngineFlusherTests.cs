@@ -2,9 +2,10 @@ using Google.Protobuf;
 using Store.Node.Persistence;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
-using Store.Storage;
+using Store.Raft.Log;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.Storage.Engine;
 using Xunit;
 
 namespace Store.Server.Tests;

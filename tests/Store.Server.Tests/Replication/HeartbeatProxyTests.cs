@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using Store.Node.Replication;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Messages;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -5,8 +5,10 @@ using Store.Node.Bootstrap;
 using Store.Node.Peers;
 using Store.Node.Persistence;
 using Store.Node.Replication;
-using Store.State;
-using Store.Storage;
+using Store.State.Engine;
+using Store.State.Replicas;
+using Store.State.StateMachines;
+using Store.Storage.Engine;
 
 namespace Store.Server.Tests;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Views;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Store.Api.Maintenance;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -8,6 +8,7 @@ using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
+using Store.State.Links;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -125,7 +126,7 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         var info = await source.DescribeAsync(new() { Tenant = "gone" }, cancellationToken: Canceled);
         var attempt = new Attempt { Link = 1, Number = 1 };
         await source.FenceAsync(
-            new() { Identity = State.Lineage.IdentityOf(info), Attempt = attempt },
+            new() { Identity = Lineage.IdentityOf(info), Attempt = attempt },
             cancellationToken: Canceled
         );
 

@@ -8,7 +8,8 @@ using Store.Node.Memory;
 using Store.Protocol.Tenants;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Security;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
 using Xunit;
 
 namespace Store.Server.Tests;

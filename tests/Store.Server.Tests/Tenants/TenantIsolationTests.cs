@@ -7,7 +7,8 @@ using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Startup;
-using Store.State;
+using Store.State.Auth;
+using Store.State.Mvcc;
 using Xunit;
 using static Store.Server.Tests.IsolationCases;
 

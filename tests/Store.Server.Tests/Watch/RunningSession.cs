@@ -5,8 +5,11 @@ using Google.Protobuf;
 using Store.Api.Watches;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Membership;
 using Store.Rpc.FlowControl;
 using Store.State;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,7 +1,8 @@
 using Google.Protobuf;
 using Store.Api.Watches;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Mvcc;
+using Store.State.Watch;
 
 namespace Store.Server.Tests;
 

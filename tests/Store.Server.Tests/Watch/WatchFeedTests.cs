@@ -1,5 +1,5 @@
 using Store.Api.Watches;
-using Store.State;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -1,6 +1,7 @@
 using Store.Protocol.Mvccpb;
 using Store.Raft;
-using Store.State;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

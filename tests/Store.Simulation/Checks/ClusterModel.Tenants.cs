@@ -5,6 +5,9 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
 namespace Store.Simulation;
 

@@ -4,6 +4,8 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Auth;
+using Store.State.Mvcc;
 
 namespace Store.Simulation;
 

@@ -1,6 +1,11 @@
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 using Store.State;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Time;
 
 namespace Store.Simulation;
 

@@ -1,5 +1,5 @@
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.Replicas;
 
 namespace Store.Simulation;
 

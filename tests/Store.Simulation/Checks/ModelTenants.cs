@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Simulation;
 

@@ -1,6 +1,8 @@
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
 using Store.State;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 
 namespace Store.Simulation;
 

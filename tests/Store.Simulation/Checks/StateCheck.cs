@@ -3,6 +3,8 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Raft;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
 
 namespace Store.Simulation;
 

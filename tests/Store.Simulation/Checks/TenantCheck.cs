@@ -3,6 +3,10 @@ using Google.Protobuf;
 using Store.Protocol.Mvccpb;
 using Store.Raft;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

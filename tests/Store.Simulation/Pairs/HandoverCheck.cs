@@ -2,7 +2,10 @@ using Google.Protobuf;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

@@ -1,5 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.State;
+using Store.State.Leases;
 
 namespace Store.Simulation;
 

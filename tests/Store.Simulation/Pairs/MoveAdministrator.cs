@@ -3,6 +3,8 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
 
 namespace Store.Simulation;
 

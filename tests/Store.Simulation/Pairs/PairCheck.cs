@@ -4,6 +4,9 @@ using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

@@ -1,7 +1,8 @@
 using System.Runtime.ExceptionServices;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Keyspaces;
 
 namespace Store.Simulation;
 

@@ -3,6 +3,8 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.State;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

@@ -2,6 +2,10 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Views;
+using Store.State.Watch;
 
 namespace Store.Simulation;
 

@@ -1,6 +1,8 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
-using Store.State;
+using Store.State.Leases;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Simulation;
 

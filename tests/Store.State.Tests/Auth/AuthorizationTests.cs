@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Auth;
+using Store.State.Leases;
 using Xunit;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 

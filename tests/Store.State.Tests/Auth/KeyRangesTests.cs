@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Store.State.Auth;
+using Store.State.Leases;
 using Xunit;
 using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 

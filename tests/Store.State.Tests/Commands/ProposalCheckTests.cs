@@ -1,7 +1,12 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Commands;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Requests;
 using Xunit;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 

@@ -1,7 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.State.Commands;
+using Store.State.Requests;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,3 +1,4 @@
+using Store.State.Engine;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,6 @@
 using System.Text;
+using Store.State.History;
+using Store.State.Keyspaces;
 using Xunit;
 
 namespace Store.State.Tests;

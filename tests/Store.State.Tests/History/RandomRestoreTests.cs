@@ -3,6 +3,8 @@ using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
+using Store.State.History;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,3 +1,6 @@
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,3 +1,4 @@
+using Store.State.Time;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,7 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Replicas;
 using Xunit;
 
 namespace Store.State.Tests;

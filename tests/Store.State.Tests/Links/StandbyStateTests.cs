@@ -1,6 +1,10 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;

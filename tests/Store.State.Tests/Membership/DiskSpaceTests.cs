@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Membership;
+using Store.State.Membership;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,5 +1,8 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
+using Store.State.Commands;
+using Store.State.StateMachines;
+using Store.State.Views;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,6 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Engine;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;

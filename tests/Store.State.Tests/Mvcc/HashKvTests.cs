@@ -1,3 +1,4 @@
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Views;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,5 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Commands;
+using Store.State.Mvcc;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,3 +1,5 @@
+using Store.State.Engine;
+
 namespace Store.State.Tests;
 
 /// <summary>An engine whose point reads fail with a corruption error while <see cref="IsCorrupt"/> is set.</summary>

@@ -1,4 +1,6 @@
-using Store.Raft;
+using Store.Raft.Membership;
+using Store.State.EtcdFormat;
+using Store.State.Membership;
 using Xunit;
 
 namespace Store.State.Tests;

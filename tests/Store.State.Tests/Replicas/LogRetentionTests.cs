@@ -1,4 +1,5 @@
 using Store.Raft;
+using Store.State.Replicas;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 

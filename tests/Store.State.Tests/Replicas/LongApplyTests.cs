@@ -1,3 +1,4 @@
+using Store.State.Mvcc;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 

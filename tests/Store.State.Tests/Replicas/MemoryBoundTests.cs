@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Quotas;
+using Store.State.Replicas;
 using Xunit;
 
 namespace Store.State.Tests;

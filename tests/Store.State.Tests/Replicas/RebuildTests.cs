@@ -1,4 +1,6 @@
-using Store.Raft;
+using Store.Raft.Messages;
+using Store.State.Mvcc;
+using Store.State.Replicas;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 

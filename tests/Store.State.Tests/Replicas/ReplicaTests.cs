@@ -2,6 +2,12 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Replicas;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 

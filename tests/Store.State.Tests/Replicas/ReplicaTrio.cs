@@ -2,6 +2,12 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
+using Store.State.Replicas;
+using Store.State.StateMachines;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,5 @@
-using Store.Raft;
+using Store.Raft.Membership;
+using Store.Raft.Messages;
 using Xunit;
 using static Store.State.Tests.ReplicaTrio;
 

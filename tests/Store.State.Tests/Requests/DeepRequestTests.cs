@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Requests;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,5 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Requests;
 using Xunit;
 
 namespace Store.State.Tests;

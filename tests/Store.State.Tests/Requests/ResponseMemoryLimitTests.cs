@@ -1,6 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Requests;
+using Store.State.StateMachines;
+using Store.State.Views;
 using Xunit;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;

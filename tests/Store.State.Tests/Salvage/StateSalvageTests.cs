@@ -1,5 +1,9 @@
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.Salvage;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.State.Commands;
+using Store.State.Leases;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Messages;
+using Store.State.Replicas;
 using Xunit;
 
 namespace Store.State.Tests;

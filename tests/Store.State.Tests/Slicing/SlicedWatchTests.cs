@@ -1,4 +1,6 @@
 using Store.Protocol.Replicated;
+using Store.State.Mvcc;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

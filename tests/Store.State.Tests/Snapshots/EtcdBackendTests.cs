@@ -1,4 +1,7 @@
-using Store.Raft;
+using Store.Raft.Membership;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using Xunit;
 
 namespace Store.State.Tests;

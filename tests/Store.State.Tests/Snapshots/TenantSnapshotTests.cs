@@ -1,6 +1,9 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using Store.State.Engine;
+using Store.State.EtcdFormat;
+using Store.State.Keyspaces;
 using Xunit;
 
 namespace Store.State.Tests;

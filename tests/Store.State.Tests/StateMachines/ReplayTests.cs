@@ -1,6 +1,11 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using Xunit;
 
 namespace Store.State.Tests;

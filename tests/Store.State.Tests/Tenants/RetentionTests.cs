@@ -1,4 +1,7 @@
 using Store.Protocol.Replicated;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Quotas;
 using Xunit;
 
 namespace Store.State.Tests;

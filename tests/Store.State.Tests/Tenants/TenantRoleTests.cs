@@ -1,4 +1,5 @@
 using Store.Protocol.Replicated;
+using Store.State.Auth;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Keyspaces;
+using Store.State.Quotas;
 using Xunit;
 
 namespace Store.State.Tests;

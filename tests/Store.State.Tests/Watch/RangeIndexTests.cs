@@ -1,3 +1,4 @@
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

@@ -1,4 +1,5 @@
 using System.Text;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

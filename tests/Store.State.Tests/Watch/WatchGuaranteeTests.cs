@@ -1,4 +1,6 @@
 using System.Text;
+using Store.State.Mvcc;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

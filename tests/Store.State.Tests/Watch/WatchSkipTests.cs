@@ -1,3 +1,5 @@
+using Store.State.Mvcc;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

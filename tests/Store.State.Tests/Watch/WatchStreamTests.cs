@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Store.State.Watch;
 using Xunit;
 
 namespace Store.State.Tests;

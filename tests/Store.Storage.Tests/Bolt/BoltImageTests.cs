@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.Storage.Bolt;
 using Xunit;
 
 namespace Store.Storage.Tests;

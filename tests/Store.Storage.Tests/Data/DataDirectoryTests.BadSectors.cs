@@ -1,4 +1,5 @@
 using Store.Protocol;
+using Store.Storage.Data;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -1,5 +1,10 @@
 using Store.Protocol;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Storage.Data;
+using Store.Storage.Files;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

@@ -2,7 +2,14 @@ using System.Buffers.Binary;
 using System.Text;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Snapshots;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

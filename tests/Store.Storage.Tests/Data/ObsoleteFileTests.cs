@@ -1,3 +1,4 @@
+using Store.Storage.Files;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -1,6 +1,10 @@
 using System.Buffers.Binary;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Engine;
+using Store.Storage.Engine;
+using Store.Storage.Snapshots;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -2,8 +2,11 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.State.History;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.Storage.Engine;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -1,4 +1,5 @@
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Engine;
 
 namespace Store.Storage.Tests;
 

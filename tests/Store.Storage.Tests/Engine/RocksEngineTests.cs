@@ -1,5 +1,6 @@
 using System.Text;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Engine;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -1,4 +1,7 @@
-using Store.State;
+using Store.State.StateMachines;
+using Store.Storage.Data;
+using Store.Storage.Files;
+using Store.Storage.Restore;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -3,7 +3,15 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.Storage.Bolt;
+using Store.Storage.Data;
+using Store.Storage.Restore;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -3,7 +3,14 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.State;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
+using Store.Storage.Data;
+using Store.Storage.Wal;
 
 namespace Store.Storage.Tests;
 

@@ -1,6 +1,12 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Mvcc;
+using Store.State.Salvage;
+using Store.State.StateMachines;
+using Store.Storage.Data;
+using Store.Storage.Salvage;
+using Store.Storage.Wal;
 using Xunit;
 
 namespace Store.Storage.Tests;

@@ -1,3 +1,4 @@
+using Store.Storage.Wal;
 using Xunit;
 
 namespace Store.Storage.Tests;

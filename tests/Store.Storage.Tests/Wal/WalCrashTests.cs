@@ -1,5 +1,9 @@
 using System.Globalization;
 using Store.Raft;
+using Store.Raft.Hosting;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

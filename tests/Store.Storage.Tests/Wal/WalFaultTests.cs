@@ -2,6 +2,11 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Storage.Data;
+using Store.Storage.Engine;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

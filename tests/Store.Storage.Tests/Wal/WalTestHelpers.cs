@@ -1,5 +1,8 @@
 using System.Text;
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Storage.Wal;
 
 namespace Store.Storage.Tests;
 

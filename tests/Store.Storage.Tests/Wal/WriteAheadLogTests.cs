@@ -1,4 +1,7 @@
 using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.Storage.Wal;
 using Xunit;
 using static Store.Storage.Tests.WalTestHelpers;
 

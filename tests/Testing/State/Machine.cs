@@ -2,8 +2,13 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
+using Store.Raft.Log;
+using Store.Raft.Membership;
 using Store.State;
+using Store.State.Commands;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Testing.State;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
 
 namespace Testing.State;
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.State;
+using Store.State.Requests;
 using CompareResult = Store.Protocol.Etcdserverpb.Compare.Types.CompareResult;
 using CompareTarget = Store.Protocol.Etcdserverpb.Compare.Types.CompareTarget;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;

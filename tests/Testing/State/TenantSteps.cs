@@ -3,6 +3,11 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.State;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using static Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Testing.State;

@@ -4,7 +4,7 @@ using Store.Agent.Scratch;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
-using Store.Storage;
+using Store.Storage.Restore;
 using Store.Telemetry.Logging;
 
 namespace Store.History.Cli.Tenants;

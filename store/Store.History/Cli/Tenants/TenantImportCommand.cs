@@ -4,8 +4,10 @@ using Store.Agent;
 using Store.History.Connections;
 using Store.Protocol;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.State.Mvcc;
 using Store.Storage;
+using Store.Storage.Restore;
 
 namespace Store.History.Cli.Tenants;
 

@@ -1,7 +1,8 @@
 using Grpc.Core;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
-using Store.State;
+using Store.State.EtcdFormat;
+using Store.State.Tenants;
 
 namespace Store.History.Cli.Tenants;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using Google.Protobuf;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Log;
+using Store.Raft.Membership;
+using Store.State.Commands;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 using TenantCommand = Store.Protocol.Replicated.TenantCommand;
 

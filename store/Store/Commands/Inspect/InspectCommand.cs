@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
+using Store.Storage.Files;
 
 namespace Store.Commands.Inspect;
 

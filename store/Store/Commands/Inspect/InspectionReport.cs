@@ -1,7 +1,12 @@
 using System.Globalization;
 using Store.Protocol;
-using Store.State;
-using Store.Storage;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
+using Store.Storage.Files;
+using Store.Storage.Wal;
 
 namespace Store.Commands.Inspect;
 

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
-using Store.State;
+using Store.State.Views;
 
 namespace Store.Commands.Inspect;
 

@@ -1,7 +1,8 @@
 using Store.Node.Bootstrap;
-using Store.Raft;
-using Store.State;
+using Store.Raft.Membership;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Commands.Inspect;
 

@@ -6,7 +6,7 @@ using Store.History.KubernetesApi;
 using Store.Node.Versioning;
 using Store.Protocol;
 using Store.Startup;
-using Store.Storage;
+using Store.Storage.Files;
 using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Kubeadm;

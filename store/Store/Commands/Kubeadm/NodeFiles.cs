@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Store.Commands.Migrate;
-using Store.Storage;
+using Store.Storage.Files;
 
 namespace Store.Commands.Kubeadm;
 

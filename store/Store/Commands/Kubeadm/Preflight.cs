@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Store.Commands.Migrate;
 using Store.Config;
-using Store.Storage;
+using Store.Storage.Files;
 using Store.Telemetry.Logging;
 
 namespace Store.Commands.Kubeadm;

@@ -6,8 +6,10 @@ using Store.Protocol.Replication;
 using Store.Raft;
 using Store.Replication.Following;
 using Store.Replication.Sources;
-using Store.State;
-using Store.Storage;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.Membership;
+using Store.Storage.Restore;
 using Follower = Store.Replication.Following.Follower;
 
 namespace Store.Commands.Migrate;

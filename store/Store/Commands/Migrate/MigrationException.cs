@@ -1,7 +1,7 @@
 using Store.Agent;
 using Store.Node.Bootstrap;
 using Store.Replication.Following;
-using Store.State;
+using Store.State.EtcdFormat;
 using Store.Storage;
 
 namespace Store.Commands.Migrate;

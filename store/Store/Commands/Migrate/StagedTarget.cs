@@ -1,9 +1,13 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
-using Store.Raft;
+using Store.Raft.Log;
 using Store.Replication.Following;
 using Store.State;
+using Store.State.Keyspaces;
+using Store.State.Links;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Commands.Migrate;
 

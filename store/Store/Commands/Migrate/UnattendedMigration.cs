@@ -11,7 +11,7 @@ using Store.Config;
 using Store.Protocol.Etcdserverpb;
 using Store.Replication.Following;
 using Store.Replication.Sources;
-using Store.Storage;
+using Store.Storage.Restore;
 
 namespace Store.Commands.Migrate;
 

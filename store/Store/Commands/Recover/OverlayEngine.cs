@@ -1,5 +1,5 @@
-using Store.State;
-using Store.Storage;
+using Store.State.Engine;
+using Store.Storage.Engine;
 
 namespace Store.Commands.Recover;
 

@@ -2,8 +2,9 @@ using System.CommandLine;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.Raft;
+using Store.Raft.Membership;
 using Store.Storage;
+using Store.Storage.Wal;
 
 namespace Store.Commands.Recover;
 

@@ -1,7 +1,11 @@
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
+using Store.State.Engine;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.StateMachines;
 using Store.Storage;
+using Store.Storage.Data;
 
 namespace Store.Commands.Recover;
 

@@ -3,8 +3,8 @@ using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
 using Store.Raft;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Salvage;
 using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Salvage;

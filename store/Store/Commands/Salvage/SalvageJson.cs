@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Store.State;
-using Store.Storage;
+using Store.State.Salvage;
+using Store.Storage.Data;
 
 namespace Store.Commands.Salvage;
 

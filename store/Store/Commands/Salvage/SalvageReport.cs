@@ -2,8 +2,12 @@ using System.Text;
 using Google.Protobuf;
 using Store.Commands.Inspect;
 using Store.Commands.Snapshots;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.State.Membership;
+using Store.State.Salvage;
+using Store.State.Views;
+using Store.Storage.Data;
+using Store.Storage.Salvage;
 
 namespace Store.Commands.Salvage;
 

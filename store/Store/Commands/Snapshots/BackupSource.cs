@@ -7,7 +7,7 @@ using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
 using Store.Protocol;
-using Store.State;
+using Store.State.EtcdFormat;
 using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Snapshots;

@@ -3,8 +3,8 @@ using System.CommandLine.Help;
 using Store.Agent.Catalog;
 using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Restore;
 using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Snapshots;

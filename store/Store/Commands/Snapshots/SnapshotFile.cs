@@ -3,6 +3,7 @@ using Store.Agent.Restore;
 using Store.Agent.Targets;
 using Store.Protocol;
 using Store.Storage;
+using Store.Storage.Restore;
 using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Snapshots;

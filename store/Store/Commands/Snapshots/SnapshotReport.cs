@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Store.Agent.Catalog;
-using Store.State;
-using Store.Storage;
+using Store.State.EtcdFormat;
+using Store.Storage.Data;
+using Store.Storage.Restore;
 using Store.Telemetry.Logging;
 
 namespace Store.Commands.Snapshots;
