@@ -10,11 +10,30 @@ namespace Architecture.Tests;
 /// </summary>
 public sealed partial class DirectoryTests
 {
-    /// <summary>The deterministic core, its storage and the generated protocol each use a single namespace.</summary>
-    static readonly string[] SingleNamespace = ["Store.Raft", "Store.State", "Store.Storage", "Store.Protocol"];
+    /// <summary>
+    /// The layers of Store.State, lowest first. A directory may use only the directories of lower layers, and the types
+    /// in the project's root. store/README.md describes each directory.
+    /// </summary>
+    static readonly string[][] StateLayers =
+    [
+        ["Engine"],
+        ["Mvcc"],
+        ["Leases", "Time", "Watch"],
+        ["Keyspaces", "Membership", "Integrity"],
+        ["Requests"],
+        ["Auth"],
+        ["Views"],
+        ["History", "Quotas"],
+        ["Writes", "EtcdFormat"],
+        ["Slicing", "Tenants"],
+        ["Links"],
+        ["Commands"],
+        ["StateMachines"],
+        ["Replicas", "Salvage"],
+    ];
 
-    public static TheoryData<string> ProjectsWithNamespaces =>
-        [.. Project.All.Values.Where(HasNamespacePerDirectory).Select(project => project.Name)];
+    public static TheoryData<string> ProductProjects =>
+        [.. Project.All.Values.Where(project => !project.IsTest).Select(project => project.Name)];
 
     [Fact]
     public void The_namespace_of_every_file_matches_its_directory() =>
@@ -29,19 +48,31 @@ public sealed partial class DirectoryTests
         );
 
     [Theory]
-    [MemberData(nameof(ProjectsWithNamespaces))]
+    [MemberData(nameof(ProductProjects))]
     public void The_directories_of_a_project_have_no_circular_dependencies(string name)
     {
-        var project = Project.All[name];
-        var directories = project
-            .SourceFiles.Select(file => NamespaceOf(project, file))
-            .ToHashSet(StringComparer.Ordinal);
-        var cycle = FindCycle(
-            CompiledReferences(project)
-                .Concat(UsingDirectives(project))
-                .Where(reference => directories.Contains(reference.From) && directories.Contains(reference.To))
-        );
+        var cycle = FindCycle(ReferencesBetweenDirectories(Project.All[name]));
         Assert.True(cycle is [], $"These references form a cycle:\n{string.Join('\n', cycle)}");
+    }
+
+    [Fact]
+    public void The_directories_of_the_state_machine_use_only_lower_layers()
+    {
+        var project = Project.All["Store.State"];
+        var layerOf = StateLayers
+            .SelectMany((directories, layer) => directories.Select(directory => ($"{project.Name}.{directory}", layer)))
+            .Append((project.Name, -1))
+            .ToDictionary(StringComparer.Ordinal);
+
+        Assert.Equal(layerOf.Keys.Order(StringComparer.Ordinal), NamespacesOf(project).Order(StringComparer.Ordinal));
+        var violations = ReferencesBetweenDirectories(project)
+            .Where(reference => layerOf[reference.From] <= layerOf[reference.To])
+            .Distinct()
+            .ToList();
+        Assert.True(
+            violations is [],
+            $"These references do not point to a lower layer:\n{string.Join('\n', violations)}"
+        );
     }
 
     [Fact]
@@ -52,13 +83,23 @@ public sealed partial class DirectoryTests
         Assert.Equal(["2", "5"], FindCycle([.. chain, new("C", "B", "5")]).Select(reference => reference.Source));
     }
 
-    static bool HasNamespacePerDirectory(Project project) => !project.IsTest && !SingleNamespace.Contains(project.Name);
+    static HashSet<string> NamespacesOf(Project project) =>
+        project.SourceFiles.Select(file => NamespaceOf(project, file)).ToHashSet(StringComparer.Ordinal);
 
     static string NamespaceOf(Project project, string file) =>
-        HasNamespacePerDirectory(project)
-            ? Path.GetRelativePath(Path.GetDirectoryName(project.DirectoryPath)!, Path.GetDirectoryName(file)!)
-                .Replace(Path.DirectorySeparatorChar, '.')
-            : project.Name;
+        project.IsTest
+            ? project.Name
+            : Path.GetRelativePath(Path.GetDirectoryName(project.DirectoryPath)!, Path.GetDirectoryName(file)!)
+                .Replace(Path.DirectorySeparatorChar, '.');
+
+    static IEnumerable<Reference> ReferencesBetweenDirectories(Project project)
+    {
+        var directories = NamespacesOf(project);
+        return CompiledReferences(project)
+            .Concat(UsingDirectives(project))
+            .Where(reference => reference.From != reference.To)
+            .Where(reference => directories.Contains(reference.From) && directories.Contains(reference.To));
+    }
 
     /// <summary>
     /// Returns the references between namespaces in the compiled assembly. The result includes references to an
