@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Store.Protocol.Authpb;
 using Store.State.Auth;
 using Store.State.Engine;
+using Store.State.Mvcc;
 
 namespace Store.State.EtcdFormat;
 
@@ -26,7 +27,7 @@ static class AuthRestore
                 revision =
                     BinaryPrimitives.TryReadUInt64BigEndian(value.Span, out var number)
                     && value.Length == sizeof(ulong)
-                    && number <= BackendRows.MaxRevision
+                    && number <= Revision.MaxValue
                         ? number
                         : throw BackendRows.Malformed(BackendKeys.Auth, key.Span);
         }

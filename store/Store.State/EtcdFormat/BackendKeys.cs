@@ -78,7 +78,7 @@ static class BackendKeys
         if ((key.Length != RevisionBytes && !tombstone) || key[8] != (byte)'_')
             return null;
         var (main, sub) = (BinaryPrimitives.ReadInt64BigEndian(key), BinaryPrimitives.ReadInt64BigEndian(key[9..]));
-        return main is >= 0 and <= BackendRows.MaxRevision && sub is >= 0 and <= int.MaxValue
+        return main is >= 0 and <= Mvcc.Revision.MaxValue && sub is >= 0 and <= int.MaxValue
             ? (new(new(main), (int)sub), tombstone)
             : null;
     }

@@ -17,9 +17,6 @@ namespace Store.State.EtcdFormat;
 /// </summary>
 public static class BackendRows
 {
-    /// <summary>The highest accepted revision, which is low enough that later writes cannot overflow.</summary>
-    internal const long MaxRevision = long.MaxValue / 2;
-
     /// <summary>
     /// The tag of the field that StoreCluster adds to leasepb.Lease for the tenant ID. etcd ignores it.
     /// </summary>
@@ -173,7 +170,7 @@ public static class BackendRows
         if (BackendKeys.ReadTime(pair.Key.Span) is not { } revision)
             return null;
         return
-            revision.Value is > 0 and <= MaxRevision
+            revision.Value is > 0 and <= Revision.MaxValue
             && TimedRevision.TryDecode(revision, pair.Value.Span) is { TimeMs: >= 0 and <= MaxTimeMs } time
             ? time
             : throw Malformed(BackendKeys.Meta, pair.Key.Span);

@@ -205,7 +205,7 @@ public sealed class StateRestore
     {
         var snapshot = Math.Max(latest, compacted);
         var floor = Math.Max(snapshot, options.AboveRevision);
-        if (options.BumpRevision > BackendRows.MaxRevision - floor)
+        if (options.BumpRevision > Revision.MaxValue - floor)
             throw new BackendFormatException(
                 $"cannot bump revision {floor} by {options.BumpRevision}; the result would exceed the maximum revision"
             );

@@ -81,11 +81,7 @@ public sealed class ChangeCodec
         var sub = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
         var flagged = BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]);
         var length = (int)(flagged & ~DeleteFlag);
-        if (
-            main is <= 1 or > BackendRows.MaxRevision
-            || sub is < 0 or int.MaxValue
-            || length > bytes.Length - HeaderBytes
-        )
+        if (main is <= 1 or > Revision.MaxValue || sub is < 0 or int.MaxValue || length > bytes.Length - HeaderBytes)
             throw Malformed();
         var change = new ReplicatedChange(new(new(main), sub), flagged >= DeleteFlag, rest.Slice(HeaderBytes, length));
         _ = change.Fields;

@@ -66,8 +66,8 @@ sealed class ClusterReplicator(
     public void FailOver(long sourceRevision, LogIndex index)
     {
         var replicated = store.Revision;
-        var known = Math.Max(replicated, Math.Min(sourceRevision, BackendRows.MaxRevision));
-        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, BackendRows.MaxRevision));
+        var known = Math.Max(replicated, Math.Min(sourceRevision, Revision.MaxValue));
+        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, Revision.MaxValue));
         store.RaisePoints(RevisionMap.Uniform(store.Revision));
         foreach (var tenant in auth.View.Tenants.All)
             if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)

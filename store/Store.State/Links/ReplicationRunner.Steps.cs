@@ -5,6 +5,7 @@ using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
+using Store.State.Mvcc;
 using Kind = Store.Protocol.Replicated.LinkStep.KindOneofCase;
 
 namespace Store.State.Links;
@@ -188,7 +189,7 @@ sealed partial class ReplicationRunner
     {
         try
         {
-            return batch.Revision is >= 0 and <= BackendRows.MaxRevision && LeaseReplicator.AreValid(batch)
+            return batch.Revision is >= 0 and <= Revision.MaxValue && LeaseReplicator.AreValid(batch)
                 ? ChangeCodec.Read(batch.Changes)
                 : null;
         }

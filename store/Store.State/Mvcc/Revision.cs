@@ -6,6 +6,9 @@ namespace Store.State.Mvcc;
 /// </summary>
 public readonly record struct Revision(long Value) : IComparable<Revision>
 {
+    /// <summary>The highest accepted revision, which is low enough that later writes cannot overflow.</summary>
+    internal const long MaxValue = long.MaxValue / 2;
+
     public static readonly Revision None;
     public static readonly Revision Initial = new(1);
 

@@ -57,7 +57,7 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         var stored = engine.Scan(Table.Meta, from, to).Select(row => row.Key);
         var pending = unwritten
             .Where(revision => revision >= deletedBelow && revision < end)
-            .Select(MetaKeys.RevisionTime);
+            .Select(revision => MetaKeys.RevisionTime(revision.Value));
         var keys = stored.Concat(pending).Take(MaxSingleDeletions + 1).ToList();
         if (keys.Count > MaxSingleDeletions)
             batch.Writes.DeleteRange(Table.Meta, from, to);

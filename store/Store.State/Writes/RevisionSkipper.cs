@@ -1,5 +1,4 @@
 using Store.State.Auth;
-using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 
@@ -30,7 +29,7 @@ sealed class RevisionSkipper(MvccStore store, AuthTable auth, ReplicationTable r
     {
         if (store.Revision > sourceRevision + 1 || sourceRevision <= Revision.Initial.Value)
             return;
-        SkipTo(Math.Min(sourceRevision, BackendRows.MaxRevision - Margin) + Margin);
+        SkipTo(Math.Min(sourceRevision, Revision.MaxValue - Margin) + Margin);
         // A snapshot in etcd's format records a revision without changes only as its compacted revision.
         store.RaisePoints(auth.View.Tenants.MapOf(tenant.Id, store.Revision));
     }

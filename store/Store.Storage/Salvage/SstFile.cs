@@ -60,7 +60,8 @@ sealed class SstFile
     /// Returns the table to which a key belongs. Revision keys start with a zero byte, and <see cref="MetaKeys"/> do
     /// not.
     /// </summary>
-    internal static Table TableOf(byte[] key) => key is [0, ..] ? State.Engine.Table.Revisions : State.Engine.Table.Meta;
+    internal static Table TableOf(byte[] key) =>
+        key is [0, ..] ? State.Engine.Table.Revisions : State.Engine.Table.Meta;
 
     /// <summary>Returns the intact records in key order, newest first within each key.</summary>
     internal IEnumerable<SalvagedRecord> Records()

@@ -137,8 +137,8 @@ sealed class KubernetesValues : Parser
 
     static byte[] Varint(ulong number)
     {
-        var bytes = new byte[Varint.Size(number)];
-        _ = Varint.Write(bytes.AsSpan(), number);
+        var bytes = new byte[State.Engine.Varint.Size(number)];
+        _ = State.Engine.Varint.Write(bytes.AsSpan(), number);
         return bytes;
     }
 }
