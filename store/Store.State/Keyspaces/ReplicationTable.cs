@@ -14,9 +14,6 @@ sealed class ReplicationTable(AppliedBatch batch)
 
     public ReplicationView View { get; private set; } = ReplicationView.Empty;
 
-    /// <summary>Returns the generation in a <see cref="MetaKeys.Replication"/> row, which may be missing.</summary>
-    public static ulong GenerationOf(byte[]? row) => ReplicationRecord.Parser.ParseFrom(row ?? []).Generation;
-
     public void Restore(IKeyValueEngine engine)
     {
         var links = View.Links;

@@ -49,15 +49,6 @@ sealed class Compactor(RowStorage storage, MvccStore store)
     /// <summary>The revision after which no row has been deleted.</summary>
     public long DeletedUpTo => Math.Max(Reached, progress.SpanFloor);
 
-    /// <summary>
-    /// Decodes the properties of the same names from a <see cref="MetaKeys.CompactionProgress"/> row.
-    /// </summary>
-    public static (long Reached, long DeletedUpTo) DecodeProgress(byte[] row)
-    {
-        var progress = Progress.Decode(row);
-        return (progress.Reached, Math.Max(progress.Reached, progress.SpanFloor));
-    }
-
     /// <summary>Whether all compacted rows have been deleted.</summary>
     public bool IsIdle => IsScanIdle && spans.IsIdle;
 

@@ -5,23 +5,18 @@ using Store.State.Mvcc;
 namespace Store.State.Salvage;
 
 /// <summary>Describes the data that a salvage could not recover.</summary>
-/// <param name="LostKeys">
-/// The keys whose latest value is lost. They are omitted, because an older value would be stale.
-/// </param>
 /// <param name="UnverifiedKeys">
 /// The keys that may be outdated, because a write that affects them may have been lost or replayed incorrectly. These
-/// keys keep their last known state.
+/// keys keep their last known state. The list is <c>null</c> if no key is verified.
 /// </param>
-public sealed record SalvageLosses(
-    IReadOnlyList<LostEntries> Entries,
-    IReadOnlyList<LostRevisions> Revisions,
-    IReadOnlyList<ByteString> LostKeys,
-    IReadOnlyList<ByteString> UnverifiedKeys,
-    LostMetadata Metadata
-)
+public sealed record SalvageLosses(IReadOnlyList<LostEntries> Entries, IReadOnlyList<ByteString>? UnverifiedKeys)
 {
-    public bool IsEmpty =>
-        Entries.Count + Revisions.Count + LostKeys.Count + UnverifiedKeys.Count == 0 && Metadata == LostMetadata.None;
+    /// <summary>
+    /// Whether the result depends on a repaired database. Any key, lease, user or role may then be missing or stale.
+    /// </summary>
+    public bool UsesRepairedDatabase => UnverifiedKeys is null;
+
+    public bool IsEmpty => Entries.Count == 0 && UnverifiedKeys is [];
 }
 
 /// <summary>
@@ -33,26 +28,3 @@ public sealed record SalvageLosses(
 /// </param>
 /// <param name="AfterRevision">The last revision that was recovered before the missing entries.</param>
 public sealed record LostEntries(LogIndex First, LogIndex? Last, Revision AfterRevision);
-
-/// <summary>A range of revisions in which some or all changes are unreadable.</summary>
-/// <param name="AreKeysKnown">
-/// Whether the saved index identifies every affected key. If not, keys that were last written in these revisions may be
-/// missing without being reported.
-/// </param>
-public sealed record LostRevisions(Revision First, Revision Last, bool AreKeysKnown);
-
-/// <summary>The metadata tables in which some rows may be missing or outdated.</summary>
-[Flags]
-public enum LostMetadata
-{
-    None = 0,
-    Leases = 1,
-
-    /// <summary>Users, roles, tenants and the authentication setting.</summary>
-    Authentication = 2,
-
-    /// <summary>
-    /// Any other rows that can affect the outcome of a command, such as alarms and the disk space status of members.
-    /// </summary>
-    Other = 4,
-}

@@ -23,6 +23,10 @@ public sealed record SalvagedLog(IReadOnlyList<Entry> Entries, LogIndex Last, bo
     /// </summary>
     public IReadOnlySet<LogIndex> PossiblyOverwritten { get; init; } = new HashSet<LogIndex>();
 
+    /// <summary>Returns whether the log has every entry that was written after the state of a database.</summary>
+    public bool Continues(SalvagedDatabase database) =>
+        IsEndKnown && Last >= database.Index && HasAll(database.Index, Last);
+
     internal bool HasAll(LogIndex after, LogIndex upTo) =>
         (ulong)Entries.Count(entry => entry.Index > after && entry.Index <= upTo) == upTo.Value - after.Value;
 }

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.State.Auth;
 using Store.State.Engine;
@@ -16,47 +15,52 @@ sealed class SalvagedRows(IKeyValueEngine engine)
 
     readonly EngineBatch batch = new();
 
-    public StateMachine Load(LostRowScan scan)
+    /// <summary>Opens the state that a database had at its applied index.</summary>
+    public StateMachine Load(SalvagedDatabase database)
     {
-        var stateMetadata = scan.Checkpoint.Metadata;
-        List<TenantRecord> tenants = [];
-        foreach (var (key, value) in scan.Checkpoint.Meta())
+        foreach (var (key, value) in database.RowsUpTo(database.Metadata.Revision))
+            Put(Table.Revisions, key, value);
+        if (database.IsRepaired)
         {
-            if (scan.Metadata.HasFlag(LostMetadata.Authentication) && key.AsSpan().StartsWith(MetaKeys.Tenants))
-                tenants.Add(TenantRecord.Parser.ParseFrom(value));
-            // Skip the rows for alarms, disk space status and usage if they may be outdated. They could cause the
-            // replay to reject writes that were originally acknowledged.
-            else if (!scan.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
-                Put(Table.Meta, key, value);
+            LoadRepairedMetaRows(database);
+            return Open(WithoutHistory(database.Metadata));
         }
-        foreach (var (id, row) in scan.Checkpoint.Rows())
-        {
-            if (!scan.Resurrected.Contains(ByteString.CopyFrom(Row.Fields(row).Key)))
-                Put(Table.Revisions, Row.EngineKey(id), row);
-        }
-        foreach (var (key, change) in scan.LostChanges)
-            Put(Table.Revisions, Row.EngineKey(change.Id), LostValue.RowOf(key.Span, change));
-        Write();
-        KeepAuthentication();
-        Write();
-        if (scan.Metadata.HasFlag(LostMetadata.Authentication))
-            Reinstate(tenants);
-        // Mark the history as compacted up to the last gap, so that no command reads incomplete history.
-        return Open(scan.Lost is [.., var last] ? CompactedTo(stateMetadata, last.Last) : stateMetadata);
+        foreach (var (key, value) in database.MetaRows())
+            Put(Table.Meta, key, value);
+        return Open(database.Metadata);
     }
+
+    /// <summary>Opens the state to which the first entry of the log was applied.</summary>
+    public StateMachine LoadEmpty() => Open(StateMetadata.New);
 
     /// <summary>Appends rows that are newer than the state and whose log entries are lost.</summary>
     /// <param name="rows">At least one row, in ascending order.</param>
-    public StateMachine Append(IEnumerable<(RowId Id, byte[] Row)> rows)
+    public StateMachine Append(IEnumerable<EngineRow> rows)
     {
         var last = Revision.None;
-        foreach (var (id, row) in rows)
+        foreach (var (key, value) in rows)
         {
-            Put(Table.Revisions, Row.EngineKey(id), row);
-            last = id.Main;
+            Put(Table.Revisions, key, value);
+            last = Row.ReadKey(key).Main;
         }
         var stateMetadata = StateMetadata.Decode(engine.Get(Table.Meta, MetaKeys.Applied)!);
-        return Open(CompactedTo(stateMetadata with { Revision = last.Value, Space = default }, last));
+        return Open(WithoutHistory(stateMetadata with { Revision = last.Value, Space = default }));
+    }
+
+    void LoadRepairedMetaRows(SalvagedDatabase database)
+    {
+        List<TenantRecord> tenants = [];
+        foreach (var (key, value) in database.MetaRows())
+        {
+            if (key.AsSpan().StartsWith(MetaKeys.Tenants))
+                tenants.Add(TenantRecord.Parser.ParseFrom(value));
+            else if (!IsHarmfulIfStale(key, value))
+                Put(Table.Meta, key, value);
+        }
+        Write();
+        KeepAuthentication();
+        Write();
+        Reinstate(tenants);
     }
 
     /// <summary>
@@ -90,18 +94,21 @@ sealed class SalvagedRows(IKeyValueEngine engine)
     }
 
     /// <summary>
-    /// Returns whether a metadata row can cause writes to be rejected. An alarm row with a non-empty value concerns
-    /// only one member's state and does not block writes.
+    /// Returns whether an outdated version of a metadata row could reject writes that were originally acknowledged, or
+    /// resume a command that completed long ago. An alarm row with a non-empty value concerns only one member's state
+    /// and does not block writes.
     /// </summary>
-    static bool RejectsWrites(ReadOnlySpan<byte> key, byte[] value) =>
+    static bool IsHarmfulIfStale(ReadOnlySpan<byte> key, byte[] value) =>
         key.StartsWith(MetaKeys.Disks)
         || key.StartsWith(MetaKeys.Usages)
+        || key.SequenceEqual(MetaKeys.SlicedCommand)
         || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
-    static StateMetadata CompactedTo(StateMetadata stateMetadata, Revision revision) =>
+    /// <summary>Marks all history as compacted, so that no command reads history that may be incomplete.</summary>
+    static StateMetadata WithoutHistory(StateMetadata stateMetadata) =>
         stateMetadata with
         {
-            Compacted = Math.Max(stateMetadata.Compacted, revision.Value),
+            Compacted = stateMetadata.Revision,
         };
 
     StateMachine Open(StateMetadata stateMetadata)

@@ -1,65 +1,43 @@
-using Google.Protobuf;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.State.Commands;
 using Store.State.Engine;
 using Store.State.EtcdFormat;
-using Store.State.Mvcc;
 using Store.State.Views;
 
 namespace Store.State.Salvage;
 
 /// <summary>
-/// Rebuilds the most recent recoverable state from a damaged storage engine and a damaged Raft log. The salvage starts
-/// from the least damaged checkpoint from which the log can be replayed. It then applies every later entry that is
-/// intact, including entries after a gap. As with --force-new-cluster, entries that are not known to be committed are
-/// kept, because they may have been acknowledged to clients.
+/// Rebuilds the most recent recoverable state from a database and a damaged Raft log. The salvage applies every intact
+/// entry that follows the database's state, including entries after a gap. As with --force-new-cluster, entries that
+/// are not known to be committed are kept, because they may have been acknowledged to clients.
 /// </summary>
 public sealed class StateSalvage
 {
-    readonly ISalvagedTables tables;
+    readonly SalvagedDatabase database;
     readonly SalvagedLog log;
-    readonly SalvageCheckpoint newest;
-    readonly LostRowScan scan;
     readonly SalvagedRows rows;
     readonly SalvageReplay replay;
     readonly List<LostEntries> lostEntries = [];
-    readonly List<LostRevisions> lostRevisions;
-    readonly HashSet<ByteString> lostKeys;
+    bool usesRepairedRows;
 
     /// <summary>Performs the salvage.</summary>
+    /// <param name="database">The database, which can be closed as soon as the constructor returns.</param>
     /// <param name="scratch">An empty engine, which must stay open until the result has been read.</param>
     /// <exception cref="StateFormatException">The state was written by a newer version.</exception>
-    public StateSalvage(ISalvagedTables tables, SalvagedLog log, IKeyValueEngine scratch)
+    public StateSalvage(SalvagedDatabase database, SalvagedLog log, IKeyValueEngine scratch)
     {
-        this.tables = tables;
-        var checkpoints = SalvageCheckpoint.FindAll(tables);
-        newest = checkpoints.FirstOrDefault() ?? SalvageCheckpoint.WithoutMetadata(tables);
-        // If the log entry at the checkpoint's index has a different term than the checkpoint, a snapshot has replaced
-        // the log.
-        var isObsolete = log.Entries.Any(entry =>
-            entry.Index == newest.Index && entry.Term.Value != newest.Metadata.Term
-        );
-        this.log = isObsolete ? SalvagedLog.Lost : log;
-        scan = ChooseCheckpoint(checkpoints);
-        // Without the file list, nothing proves that all files between an older checkpoint and this one exist.
-        if (!tables.HasFileList && checkpoints.Exists(older => older.Index < scan.Checkpoint.Index))
-            scan = new(scan.Checkpoint with { MayLackFile = true });
-        lostRevisions = [.. scan.Lost];
-        rows = new(scratch);
-        replay = new(rows.Load(scan), scan);
-        (Index, Term) = (scan.Checkpoint.Index, new(scan.Checkpoint.Metadata.Term));
-        replay.AbandonDamagedRestore();
+        this.database = database;
+        this.log = IsReplacedBySnapshot(log, database) ? SalvagedLog.Lost : log;
+        rows = new SalvagedRows(scratch);
+        usesRepairedRows = database.IsRepaired && !CanRebuildFromLog();
+        var start = database.IsRepaired && !usesRepairedRows ? rows.LoadEmpty() : rows.Load(database);
+        replay = new SalvageReplay(start) { IsExact = !usesRepairedRows };
+        Index = start.Applied;
+        Term = start.AppliedTerm;
         Replay();
         replay.State.FinishSlices();
-        lostKeys = [.. scan.LostChanges.Keys.Where(HasLostValue)];
-        Losses = new(
-            lostEntries,
-            lostRevisions,
-            [.. lostKeys.Order(KeySpan.KeyOrder)],
-            [.. replay.Unverified.Where(key => !lostKeys.Contains(key))],
-            scan.Metadata
-        );
+        Losses = new SalvageLosses(lostEntries, UnverifiedKeys: usesRepairedRows ? null : [.. replay.Unverified]);
     }
 
     /// <summary>The index of the last recovered log entry.</summary>
@@ -67,71 +45,36 @@ public sealed class StateSalvage
 
     public Term Term { get; private set; }
 
-    /// <summary>The recovered state, which still contains the <see cref="SalvageLosses.LostKeys"/>.</summary>
     public StateView View => replay.State.View;
 
     public SalvageLosses Losses { get; }
 
-    /// <summary>
-    /// Returns one bucket of the recovered state, without the lost keys, in the form that <see cref="StateRestore"/>
-    /// expects.
-    /// </summary>
+    /// <summary>Returns one bucket of a state in the form that <see cref="StateRestore"/> expects.</summary>
     /// <param name="pinned">A pinned <see cref="View"/>.</param>
-    public IEnumerable<BackendPair> Read(PinnedView pinned, string bucket)
-    {
-        var pairs = EtcdBackend.Buckets(pinned).FirstOrDefault(each => each.Name == bucket)?.Pairs ?? [];
-        return bucket == BackendKeys.Key && scan.LostChanges.Count > 0 ? pairs.Where(IsRecovered) : pairs;
-    }
+    public static IEnumerable<BackendPair> Read(PinnedView pinned, string bucket) =>
+        EtcdBackend.Buckets(pinned).FirstOrDefault(each => each.Name == bucket)?.Pairs ?? [];
 
-    bool IsRecovered(BackendPair pair)
-    {
-        var fields = KeyValueCodec.Read(pair.Value.Span);
-        return !LostValue.Is(fields.Value) && !lostKeys.Contains(ByteString.CopyFrom(fields.Key));
-    }
+    /// <summary>Returns whether the log and the database disagree about the term of the last applied entry.</summary>
+    static bool IsReplacedBySnapshot(SalvagedLog log, SalvagedDatabase database) =>
+        log.Entries.Any(entry => entry.Index == database.Index && entry.Term.Value != database.Metadata.Term);
 
-    bool HasLostValue(ByteString key) =>
-        View.Range(new() { Key = key }).KeyValues is [var found] && LostValue.Is(KeyValueCodec.Read(found.Span).Value);
-
-    LostRowScan ChooseCheckpoint(List<SalvageCheckpoint> checkpoints)
-    {
-        if (checkpoints.Count == 0)
-            return new(log.HasAll(LogIndex.Zero, new(1)) ? SalvageCheckpoint.Empty(tables) : newest);
-        var usable = checkpoints
-            .Append(SalvageCheckpoint.Empty(tables))
-            .Where(each => log.HasAll(each.Index, newest.Index));
-        List<LostRowScan> damaged = [];
-        // Without the file list, a missing file cannot be detected. Prefer the oldest checkpoint in that case, because
-        // it depends on the fewest files.
-        foreach (
-            var candidate in (tables.HasFileList ? usable : usable.Reverse()).Select(each => new LostRowScan(each))
-        )
-        {
-            if (candidate.IsIntact)
-                return candidate;
-            damaged.Add(candidate);
-        }
-        return damaged.MinBy(each =>
-            (
-                each.Metadata != LostMetadata.None,
-                !each.IsExact,
-                each.Lost.Sum(lost => lost.Last.Value - lost.First.Value + 1)
-            )
-        )!;
-    }
+    /// <summary>Returns whether the log starts at the first entry and has all that the database has applied.</summary>
+    bool CanRebuildFromLog() => log.HasAll(LogIndex.Zero, new LogIndex(Math.Max(1, database.Index.Value)));
 
     void Replay()
     {
-        var entries = log.Entries.Where(entry => entry.Index > scan.Checkpoint.Index).ToList();
+        var entries = log.Entries.Where(entry => entry.Index > Index).ToList();
         var repeated = RepeatedRequests(entries.Where(entry => !log.PossiblyOverwritten.Contains(entry.Index)));
         foreach (var entry in entries)
         {
             var hasOtherVoters = replay.State.Config.Voters.Count > 1;
-            if (hasOtherVoters && entry.Index > newest.Index && log.PossiblyOverwritten.Contains(entry.Index))
+            if (hasOtherVoters && entry.Index > database.Index && log.PossiblyOverwritten.Contains(entry.Index))
                 continue;
             if (entry.Index > Index.Next)
                 RecordLostEntries(entry.Index - 1);
             replay.Apply(entry, repeated.Contains(entry.Index));
-            (Index, Term) = (entry.Index, entry.Term);
+            Index = entry.Index;
+            Term = entry.Term;
         }
         if (!log.IsEndKnown || log.Last < Index)
             RecordLostEntries(last: null);
@@ -164,30 +107,16 @@ public sealed class StateSalvage
         if (lostEntries.Count == 0 && NewerRows().Any())
             AppendNewerRows();
         replay.IsExact = false;
-        lostEntries.Add(new(Index.Next, last, View.Revision));
+        lostEntries.Add(new LostEntries(Index.Next, last, View.Revision));
     }
 
-    /// <summary>Returns the rows from later flushes whose checkpoint metadata is lost.</summary>
-    IEnumerable<(RowId Id, byte[] Row)> NewerRows()
-    {
-        var known = Math.Max(newest.Metadata.Revision, View.Revision.Value);
-        return SalvageCheckpoint.RowsUpTo(tables, long.MaxValue).Rows().Where(row => row.Id.Main.Value > known);
-    }
+    /// <summary>Returns the rows of later flushes whose applied index the repair has lost.</summary>
+    IEnumerable<EngineRow> NewerRows() => database.RowsAfter(Math.Max(database.Metadata.Revision, View.Revision.Value));
 
     void AppendNewerRows()
     {
         replay.State.FinishSlices();
-        var before = View;
         replay.State = rows.Append(NewerRows());
-        var all = new LostRowScan(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));
-        lostRevisions.AddRange(all.Lost.Where(lost => lost.Last > before.Revision));
-        replay.Unverified.UnionWith(all.Unverified.Concat(all.LostChanges.Keys).Concat(all.Resurrected));
-        // A key that no longer has any rows is unverified. It may have been deleted and compacted, or its rows may be
-        // lost.
-        var stored = all.Checkpoint.Rows().Select(row => ByteString.CopyFrom(Row.Fields(row.Row).Key)).ToHashSet();
-        var everyKey = ByteString.CopyFrom(0);
-        replay.Unverified.UnionWith(
-            SalvageReplay.KeysIn(before, everyKey, everyKey).Where(key => !stored.Contains(key))
-        );
+        usesRepairedRows = true;
     }
 }

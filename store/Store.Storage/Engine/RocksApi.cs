@@ -38,9 +38,6 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_get_options_from_string(nint basis, string text, nint result, ref nint error);
 
     [LibraryImport(Library)]
-    internal static partial void rocksdb_options_set_paranoid_checks(nint options, byte value);
-
-    [LibraryImport(Library)]
     internal static partial void rocksdb_options_set_block_based_table_factory(nint options, nint tableOptions);
 
     [LibraryImport(Library)]
@@ -114,6 +111,9 @@ static unsafe partial class RocksApi
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_column_family_handle_destroy(nint family);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void rocksdb_repair_db(nint options, string directory, ref nint error);
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_close(nint database);

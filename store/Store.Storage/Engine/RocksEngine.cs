@@ -75,6 +75,25 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     public static RocksEngine OpenReadOnly(string directory, RocksOptions options) =>
         Open(directory, options, readOnly: true);
 
+    /// <summary>
+    /// Runs RocksDB's repair, which writes a new MANIFEST for the table files that are entirely intact, and moves the
+    /// others to the subdirectory "lost".
+    /// </summary>
+    internal static void Repair(string directory)
+    {
+        using var settings = new RocksSettings(new RocksOptions(), DiskLayout.ForPath(directory));
+        try
+        {
+            nint error = 0;
+            RocksApi.rocksdb_repair_db(settings.Database, directory, ref error);
+            RocksApi.Check(error);
+        }
+        catch (RocksException e)
+        {
+            throw Describe(directory, "the database cannot be repaired", e);
+        }
+    }
+
     static RocksEngine Open(string directory, RocksOptions options, bool readOnly)
     {
         try

@@ -29,7 +29,8 @@ public sealed class DirectorySalvage : IDisposable
 
     DirectorySalvage(string source, string output)
     {
-        (Source, Output) = (source, output);
+        Source = source;
+        Output = output;
         outputExisted = SnapshotRestore.RequireEmpty(output, "output-dir");
         scratch = Path.Combine(output, "salvage.tmp");
     }
@@ -74,7 +75,7 @@ public sealed class DirectorySalvage : IDisposable
     {
         using var pinned = State.View.Pin();
         using var staged = StagedDataDirectory.Create(
-            name => State.Read(pinned, name),
+            name => StateSalvage.Read(pinned, name),
             Output,
             null,
             identity,
@@ -151,14 +152,11 @@ public sealed class DirectorySalvage : IDisposable
         var member = Path.Combine(Source, "member");
         Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentityFile(member))
             ?? (wal.Identity is { } owner ? new(owner.ClusterId, new(owner.MemberId)) : null);
-        var tables = new SalvagedTables(
-            FindEngineDirectory(Choose(Path.Combine(member, "state"), member), log),
-            Path.Combine(scratch, "manifest"),
-            damage
-        );
+        var original = FindEngineDirectory(Choose(Path.Combine(member, "state"), member), log);
         Disk.CreateDirectory(scratch);
-        engine = RocksEngine.Open(Path.Combine(scratch, "state"), new());
-        State = new(tables, log, engine);
+        engine = RocksEngine.Open(Path.Combine(scratch, "state"), new RocksOptions());
+        using (var copy = new DatabaseCopy(original, Path.Combine(scratch, "copy"), damage))
+            State = new StateSalvage(copy.Open(log), log, engine);
         if (State.Index == LogIndex.Zero && State.View.KeyCount == 0)
             throw new StorageException(
                 ExitCode.DataCorrupt,

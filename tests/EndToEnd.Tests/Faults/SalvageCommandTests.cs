@@ -45,9 +45,29 @@ public sealed class SalvageCommandTests
         var leases = await new Lease.LeaseClient(member.Channel).LeaseLeasesAsync(new(), cancellationToken: Token);
         var roles = await new Auth.AuthClient(member.Channel).RoleListAsync(new(), cancellationToken: Token);
         Assert.Equal((7, "reader"), (Assert.Single(leases.Leases).ID, Assert.Single(roles.Roles)));
-        Assert.All(["unlistedKeys", "leases", "auth"], name => Assert.Equal(expected < Keys, (bool)lost[name]!));
+        Assert.Equal(expected < Keys, lost["entries"]!.AsArray().Count > 0);
+        Assert.False((bool)lost["database"]!);
         if (damage == "changed")
             Assert.Equal("key30", (string?)Assert.Single(report["unverifiedKeys"]!.AsArray())!["key"]);
+    }
+
+    [Fact]
+    public async Task The_result_of_a_repaired_database_is_reported_as_unverified()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+        var member = cluster[0];
+        await FillAndKillAsync(member);
+        Damage(member.DataDirectory, "lost");
+        Array.ForEach(Directory.GetFiles(member.DataDirectory, "MANIFEST-*", SearchOption.AllDirectories), File.Delete);
+        var original = member.DataDirectory + ".damaged";
+        Directory.Move(member.DataDirectory, original);
+
+        var report = Salvage(member, original);
+
+        Assert.False((bool)report["complete"]!);
+        Assert.True((bool)report["lost"]!["database"]!);
+        Assert.Null(report["unverifiedKeys"]);
+        Assert.Equal(Keys / 2, (int)report["recovered"]!["keys"]!);
     }
 
     /// <summary>

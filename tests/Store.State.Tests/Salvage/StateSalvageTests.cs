@@ -28,16 +28,17 @@ public sealed class StateSalvageTests
             }
         );
 
-        var salvage = ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(1), null, 0));
+        var salvage = ReplayPut(isRepaired: true);
 
-        Assert.False(salvage.Losses.IsEmpty);
+        Assert.Null(salvage.Losses.UnverifiedKeys);
         Assert.Equal(2, salvage.View.KeyCount);
-        Assert.Equal("new", Assert.Single(salvage.Losses.UnverifiedKeys).ToStringUtf8());
     }
 
-    [Fact]
-    public void Unreadable_revision_timestamps_do_not_count_as_data_loss() =>
-        Assert.True(ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(1), MetaKeys.RevisionTime(9), 0)).Losses.IsEmpty);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_result_is_complete_only_if_the_database_needed_no_repair(bool isRepaired) =>
+        Assert.Equal(!isRepaired, ReplayPut(isRepaired).Losses.IsEmpty);
 
     [Fact]
     public void The_rows_that_were_trimmed_for_one_tenant_do_not_count_as_data_loss()
@@ -66,7 +67,7 @@ public sealed class StateSalvageTests
     }
 
     [Fact]
-    public void A_tenants_key_is_unverified_if_a_lost_row_may_have_overwritten_it()
+    public void A_tenants_key_is_not_reported_as_verified_if_a_lost_row_overwrote_it()
     {
         var source = WithTenants();
         var lost = source.View.Revision.Next;
@@ -74,11 +75,10 @@ public sealed class StateSalvageTests
         source.PutAs("b", "key");
         Lose(source, Table.Revisions, Row.EngineKey(new(lost, 0)));
 
-        var losses = Salvage(source).Salvage.Losses;
+        var (salvage, restored) = Salvage(source, isRepaired: true);
 
-        // The missing row could also have been the last row of the previous revision.
-        Assert.Equal(new(new(lost.Value - 1), lost, AreKeysKnown: false), Assert.Single(losses.Revisions));
-        Assert.Equal(source.Tenant("a").Keyspace.ToStored(Machine.Text("key")), Assert.Single(losses.UnverifiedKeys));
+        Assert.Null(salvage.Losses.UnverifiedKeys);
+        Assert.Equal(1, restored.RangeAs("a").Count);
     }
 
     [Fact]
@@ -88,12 +88,9 @@ public sealed class StateSalvageTests
         byte[][] keys = [MetaKeys.Role(source.Tenant("a").Role), MetaKeys.TenantCatalog];
         Array.ForEach(keys, key => Lose(source, Table.Meta, key));
 
-        var (salvage, restored) = Salvage(
-            source,
-            [.. keys.Select(key => new UnreadableRange(Table.Meta, key, key, 0))]
-        );
+        var (salvage, restored) = Salvage(source, isRepaired: true);
 
-        Assert.True(salvage.Losses.Metadata.HasFlag(LostMetadata.Authentication));
+        Assert.True(salvage.Losses.UsesRepairedDatabase);
         Assert.Equal(1, restored.RangeAs("a").Count);
         Assert.Equal(StoreError.None, restored.Create("c"));
         Assert.Equal(3u, restored.Tenant("c").Id);
@@ -137,10 +134,10 @@ public sealed class StateSalvageTests
         Assert.Equal(StoreError.SlicesRemain, machine.Run(new() { SliceKeys = 2, Restore = restore }).Error);
         Lose(machine, Table.Revisions, Row.EngineKey(new(lost, 0)));
 
-        var (salvage, restored) = Salvage(machine);
+        var (salvage, restored) = Salvage(machine, isRepaired: true);
 
         Assert.Equal(machine.Dump(), restored.Dump());
-        Assert.Equal(10, salvage.Losses.UnverifiedKeys.Count(key => key[0] == 'a'));
+        Assert.Null(salvage.Losses.UnverifiedKeys);
     }
 
     [Fact]
@@ -156,9 +153,9 @@ public sealed class StateSalvageTests
         Command[] commands = [delete, put, .. Enumerable.Repeat(new Command { NextSlice = new() }, 5), put];
         var entries = commands.Select((each, i) => Machine.Entry(machine.State.Applied.Value + 1 + (ulong)i, each));
         var log = new SalvagedLog([.. entries], entries.Last().Index, IsEndKnown: true);
-        var unreadable = new UnreadableRange(Table.Meta, MetaKeys.RevisionTime(1), null, 0);
+        var database = new SalvagedDatabase(machine.Engine, IsRepaired: true);
 
-        var salvage = new StateSalvage(new Tables(machine.Engine, [unreadable]), log, new MemoryEngine());
+        var salvage = new StateSalvage(database, log, new MemoryEngine());
 
         Assert.Equal(machine.View.Revision.Value + 2, salvage.View.Revision.Value);
     }
@@ -187,37 +184,27 @@ public sealed class StateSalvageTests
         source.Engine.Write(batch);
     }
 
-    static (StateSalvage Salvage, Machine Restored) Salvage(Machine source, params UnreadableRange[] unreadable)
+    static (StateSalvage Salvage, Machine Restored) Salvage(Machine source, bool isRepaired = false)
     {
         var log = new SalvagedLog([], source.State.Applied, IsEndKnown: true);
-        var salvage = new StateSalvage(new Tables(source.Engine, unreadable), log, new MemoryEngine());
+        var salvage = new StateSalvage(new SalvagedDatabase(source.Engine, isRepaired), log, new MemoryEngine());
         using var pinned = salvage.View.Pin();
         var engine = new MemoryEngine();
         StateRestore.Run(
-            bucket => salvage.Read(pinned, bucket),
+            bucket => StateSalvage.Read(pinned, bucket),
             new(0, MarkCompacted: !salvage.Losses.IsEmpty),
             engine
         );
         return (salvage, new(engine: engine));
     }
 
-    StateSalvage ReplayPut(UnreadableRange unreadable)
+    StateSalvage ReplayPut(bool isRepaired)
     {
         var put = Machine.Entry(machine.State.Applied.Value + 1, new() { Put = new() { Key = Machine.Text("new") } });
         return new(
-            new Tables(machine.Engine, [unreadable]),
+            new SalvagedDatabase(machine.Engine, isRepaired),
             new([put], put.Index, IsEndKnown: true),
             new MemoryEngine()
         );
-    }
-
-    sealed record Tables(MemoryEngine Engine, IReadOnlyList<UnreadableRange> Unreadable) : ISalvagedTables
-    {
-        public bool HasFileList => true;
-
-        public IEnumerable<SalvagedRecord> Scan(Table table) =>
-            Engine.Scan(table, default, null).Select(row => new SalvagedRecord(row.Key, row.Value, Sequence: 1));
-
-        public IEnumerable<byte[]> Saved() => [];
     }
 }

@@ -31,6 +31,9 @@ sealed class RandomMember(Random random)
     public Dictionary<string, (LogIndex Index, Revision Revision, bool IsRevoke)> LastChanges { get; } =
         new(StringComparer.Ordinal);
 
+    /// <summary>The keys and values of all puts, including those that were rejected or not executed.</summary>
+    public HashSet<(string Key, ByteString Value)> ProposedPuts { get; } = [];
+
     public static PersistRequest BootstrapRequest()
     {
         var context = new MemberChange
@@ -172,11 +175,13 @@ sealed class RandomMember(Random random)
     {
         var value = new byte[300 * random.Next(1, 3)];
         random.NextBytes(value.AsSpan(0, keyCount % 2 == 0 ? value.Length : 100));
-        return new()
+        var put = new PutRequest
         {
             Key = key ?? Key(),
             Value = ByteString.CopyFrom(value),
             Lease = random.Next(10) == 0 ? random.Next(1, 6) : 0,
         };
+        ProposedPuts.Add((put.Key.ToStringUtf8(), put.Value));
+        return put;
     }
 }

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Store.State.Engine;
-using Store.State.Mvcc;
+using Store.Protocol.Mvccpb;
 using Store.State.Salvage;
 using Store.State.StateMachines;
 using Store.Storage.Data;
@@ -17,6 +16,10 @@ namespace Store.Storage.Tests;
 public sealed class SalvageTests : IDisposable
 {
     readonly TemporaryDirectory directory = new();
+
+    /// <summary>The keys and the damaged files that the latest salvage found.</summary>
+    Dictionary<string, KeyValue> salvagedKeys = [];
+    IReadOnlyList<FileDamage> damage = [];
 
     string Source => directory["source"];
 
@@ -42,10 +45,16 @@ public sealed class SalvageTests : IDisposable
         var random = new Random(seed);
         var member = new RandomMember(random);
         member.Write(Source, compactsLog: random.Next(4) > 0, savesIndex: random.Next(2) == 0);
+        var database = Hashes().FindAll(IsDatabaseFile);
         for (var left = random.Next(1, 4); left > 0; left--)
             Damage(random, random.GetItems(["*.wal", "*.wal", "*.sst", "*.sst", "*.sst", "MANIFEST-*", "*"], 1)[0]);
 
-        Salvage(member);
+        var losses = Salvage(member);
+
+        if (database.SequenceEqual(Hashes().FindAll(IsDatabaseFile), StringComparer.Ordinal))
+            Assert.False(losses.UsesRepairedDatabase);
+
+        static bool IsDatabaseFile(string path) => path.Contains("/engine-", StringComparison.Ordinal);
     }
 
     [Theory]
@@ -64,18 +73,16 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public void Without_the_file_list_all_keys_are_recovered_and_the_metadata_is_reported_as_uncertain()
+    public void Without_the_file_list_all_keys_are_recovered_but_none_is_reported_as_verified()
     {
         var member = WriteMember(compactsLog: true);
         File.Delete(Files("MANIFEST-*")[0]);
 
         var losses = Salvage(member);
 
-        Assert.Equal(0, losses.Entries.Count + losses.Revisions.Count + losses.LostKeys.Count);
-        using var output = InspectedDirectory.Read(Directory.GetDirectories(directory[""], "output-*").Single());
-        var salvaged = StateMachine.Open(output.State!, new());
-        Assert.Equal(RandomMember.KeysOf(member.Model.View), RandomMember.KeysOf(salvaged.View));
-        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication | LostMetadata.Other, losses.Metadata);
+        Assert.Empty(losses.Entries);
+        Assert.Null(losses.UnverifiedKeys);
+        Assert.Equal(RandomMember.KeysOf(member.Model.View), salvagedKeys);
     }
 
     [Fact]
@@ -102,47 +109,64 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public void The_blocks_of_a_table_file_are_found_without_its_index_and_footer()
+    public void Every_damaged_table_file_is_reported_and_leaves_no_key_verified()
     {
         var member = WriteMember(compactsLog: true);
-        var largest = Files("*.sst").MaxBy(file => new FileInfo(file).Length)!;
-        var records = new SstFile(largest).Records().Count();
-        Truncate(largest, new FileInfo(largest).Length - 500);
+        foreach (var file in Files("*.sst"))
+        {
+            var intact = File.ReadAllBytes(file);
+            Overwrite(file, intact.Length / 2, 8, 0x5A);
 
-        Assert.Equal(records, new SstFile(largest).Records().Count());
+            Assert.Null(Salvage(member).UnverifiedKeys);
+            Assert.Contains(damage, each => each.Path == file);
+            File.WriteAllBytes(file, intact);
+        }
+    }
+
+    [Fact]
+    public void The_files_that_a_truncated_file_list_omits_are_recovered()
+    {
+        var member = new RandomMember(new(3));
+        member.Write(Source, compactsLog: true, savesIndex: false, unflushed: 0);
+        Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
+        var manifest = Files("MANIFEST-*")[0];
+        var length = new FileInfo(manifest).Length;
+        for (var eighths = 7; eighths >= 0; eighths--)
+        {
+            Truncate(manifest, length * eighths / 8);
+
+            Salvage(member);
+
+            Assert.Equal(RandomMember.KeysOf(member.Model.View), salvagedKeys);
+        }
+    }
+
+    [Fact]
+    public void The_incomplete_file_of_an_interrupted_flush_causes_no_data_loss()
+    {
+        var member = WriteMember(compactsLog: true);
+        File.WriteAllBytes(Path.Combine(Path.GetDirectoryName(Files("*.sst")[0])!, "999999.sst"), new byte[100]);
+
         Assert.True(Salvage(member).IsEmpty);
     }
 
     [Fact]
-    public void Keys_are_recovered_and_checked_without_the_log_and_all_metadata()
+    public void Keys_are_recovered_without_the_log_and_all_metadata()
     {
         var member = new RandomMember(new(3));
         member.Write(Source, compactsLog: true, savesIndex: false, unflushed: 0);
         Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
         Files("MANIFEST-*").ForEach(File.Delete);
-        Files("*.sst").FindAll(file => new SstFile(file).Table == Table.Meta).ForEach(File.Delete);
-        Files("*.sst").ForEach(file => Overwrite(file, new FileInfo(file).Length / 2, 8));
+        // The properties of a table file contain the name of its column family.
+        Files("*.sst")
+            .FindAll(file => File.ReadAllBytes(file).AsSpan().IndexOf("revisions"u8) < 0)
+            .ForEach(File.Delete);
 
         var losses = Salvage(member);
 
-        Assert.Equal(LostMetadata.Leases | LostMetadata.Authentication | LostMetadata.Other, losses.Metadata);
-        Assert.True(Assert.Single(losses.Entries).AfterRevision > Revision.Initial);
-        Assert.NotEmpty(losses.Revisions);
-    }
-
-    [Fact]
-    public void The_saved_index_identifies_the_keys_in_a_corrupt_block()
-    {
-        var member = WriteMember(compactsLog: true);
-        Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
-        foreach (var file in Files("*.sst").Where(file => new SstFile(file).Table == Table.Revisions))
-            Overwrite(file, new FileInfo(file).Length / 2, 8);
-
-        var losses = Salvage(member);
-
-        Assert.NotEmpty(losses.LostKeys);
-        Assert.Empty(losses.UnverifiedKeys);
-        Assert.All(losses.Revisions, lost => Assert.True(lost.AreKeysKnown));
+        Assert.Null(losses.UnverifiedKeys);
+        Assert.Equal(member.Model.View.Revision, Assert.Single(losses.Entries).AfterRevision);
+        Assert.Equal(RandomMember.KeysOf(member.Model.View), salvagedKeys);
     }
 
     [Theory]
@@ -181,61 +205,63 @@ public sealed class SalvageTests : IDisposable
         using (var salvage = DirectorySalvage.Read(Source, null, output))
         {
             losses = salvage.State.Losses;
+            damage = salvage.Damage;
             salvage.WriteMember(
                 RandomMember.Identity,
                 RandomMember.BootstrapRequest(),
                 new(0, MarkCompacted: !losses.IsEmpty)
             );
             TestContext.Current.TestOutputHelper!.WriteLine(
-                string.Join('\n', [.. salvage.Damage, .. losses.Entries, .. losses.Revisions, (object)losses.Metadata])
+                string.Join(
+                    '\n',
+                    [.. salvage.Damage, .. losses.Entries, (object)$"Repaired: {losses.UsesRepairedDatabase}"]
+                )
             );
         }
         Assert.Equal(before, Hashes());
         using var inspected = InspectedDirectory.Read(output);
         Assert.Empty(inspected.Problems);
-        Compare(member, StateMachine.Open(inspected.State!, new()), losses);
+        var salvaged = StateMachine.Open(inspected.State!, new());
+        salvagedKeys = RandomMember.KeysOf(salvaged.View);
+        Compare(member, salvaged, losses);
+        Assert.True(losses.IsEmpty || damage.Count > 0 || losses.Entries.Count > 0);
         return losses;
     }
 
     static void Compare(RandomMember member, StateMachine salvaged, SalvageLosses losses)
     {
         var (expected, found) = (RandomMember.KeysOf(member.Model.View), RandomMember.KeysOf(salvaged.View));
+        // A value may be stale, but damage must never produce one that no client wrote to the key.
+        Assert.All(found, each => Assert.Contains((each.Key, each.Value.Value), member.ProposedPuts));
+        if (losses.UnverifiedKeys is null)
+            return;
         if (losses.IsEmpty)
         {
             Assert.Equal(expected, found);
             Assert.Equal(member.Model.View.HashKv(default).Hash, salvaged.View.HashKv(default).Hash);
         }
-        if (losses is { Entries: [], Metadata: LostMetadata.None })
+        if (losses.Entries.Count == 0)
         {
             Assert.Equal(member.Model.Leases.Select(lease => lease.Id), salvaged.Leases.Select(lease => lease.Id));
             Assert.Equal(member.Model.View.Auth.Users.Keys.Order(), salvaged.View.Auth.Users.Keys.Order());
         }
-        Assert.DoesNotContain(losses.LostKeys, key => found.ContainsKey(key.ToStringUtf8()));
         Assert.Empty(
             from key in expected.Keys.Union(found.Keys, StringComparer.Ordinal)
             where expected.GetValueOrDefault(key)?.Value != found.GetValueOrDefault(key)?.Value
-            where !IsReported(member, losses, key, isPresent: found.ContainsKey(key))
+            where !IsReported(member, losses, key)
             select (key, member.LastChanges.GetValueOrDefault(key), found.GetValueOrDefault(key)?.ModRevision)
         );
     }
 
-    /// <summary>
-    /// Returns whether the reported losses explain why a key differs from the model. A report of lost revisions can
-    /// explain only a missing key. A key with a stale value must be reported by name.
-    /// </summary>
-    static bool IsReported(RandomMember member, SalvageLosses losses, string key, bool isPresent)
+    /// <summary>Returns whether the reported losses explain why a key differs from the model.</summary>
+    static bool IsReported(RandomMember member, SalvageLosses losses, string key)
     {
         var (index, revision, isRevoke) = member.LastChanges.GetValueOrDefault(key);
-        return losses.LostKeys.Concat(losses.UnverifiedKeys).Contains(ByteString.CopyFromUtf8(key))
+        return losses.UnverifiedKeys!.Contains(ByteString.CopyFromUtf8(key))
             || losses.Entries.Any(lost =>
                 lost.First <= index
                 && (isRevoke || !(index > lost.Last))
                 && !(lost.Last is null && losses.Entries.Count == 1 && revision <= lost.AfterRevision)
-            )
-            || (isRevoke && losses.Metadata.HasFlag(LostMetadata.Leases))
-            || (
-                !isPresent
-                && losses.Revisions.Any(lost => !lost.AreKeysKnown && lost.First <= revision && revision <= lost.Last)
             );
     }
 

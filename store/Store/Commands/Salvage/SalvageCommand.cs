@@ -24,7 +24,8 @@ static class SalvageCommand
         Use this command when no healthy member or recent backup remains. The source directory is never modified
         and may be read-only. The recovered keys, leases, users and roles are written to --output-dir, which
         becomes the data directory of a new single-member cluster.
-        The report lists all lost data and is also saved as salvage-report.json in the output directory.
+        A damaged database is repaired on a copy, and the result may then be incomplete and stale.
+        The report describes the losses and is also saved as salvage-report.json in the output directory.
         The exit code is 0 if the output directory was written, even if data was lost.
         """;
 

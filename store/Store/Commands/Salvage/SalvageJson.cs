@@ -7,7 +7,7 @@ using Store.Storage.Data;
 namespace Store.Commands.Salvage;
 
 /// <summary>
-/// Serializes the complete <c>store salvage</c> report as JSON. The repair guide documents the fields.
+/// Serializes the complete <c>store salvage</c> report as JSON. The disaster recovery guide documents the fields.
 /// </summary>
 static class SalvageJson
 {
@@ -26,7 +26,7 @@ static class SalvageJson
             ),
             ["recovered"] = Recovered(report),
             ["lost"] = Lost(report.Losses),
-            ["unverifiedKeys"] = Array(report.Losses.UnverifiedKeys, Key),
+            ["unverifiedKeys"] = report.Losses.UnverifiedKeys is { } keys ? Array(keys, Key) : null,
             ["output"] = Directory(
                 report.Salvage.Output,
                 report.Identity,
@@ -41,35 +41,19 @@ static class SalvageJson
             ["term"] = report.Salvage.State.Term.Value,
             ["index"] = report.Salvage.State.Index.Value,
             ["revision"] = report.View.Revision.Value,
-            ["keys"] = report.Keys,
+            ["keys"] = report.View.KeyCount,
             ["leases"] = report.Restored.Leases,
             ["users"] = report.View.Auth.Users.Count,
             ["roles"] = report.View.Auth.Roles.Count,
             ["authEnabled"] = report.View.Auth.Enabled,
         };
 
-    static JsonObject Lost(SalvageLosses losses) =>
-        new()
-        {
-            ["entries"] = Array(losses.Entries, lost => new()
+    static JsonObject Lost(SalvageLosses losses) => new() { ["entries"] = Array(losses.Entries, lost => new()
                 {
                     ["first"] = lost.First.Value,
                     ["last"] = lost.Last?.Value,
                     ["afterRevision"] = lost.AfterRevision.Value,
-                }),
-            ["revisions"] = Array(losses.Revisions, lost => new()
-                {
-                    ["first"] = lost.First.Value,
-                    ["last"] = lost.Last.Value,
-                    ["keysKnown"] = lost.AreKeysKnown,
-                }),
-            ["keys"] = Array(losses.LostKeys, Key),
-            // A lost log entry may have changed any key, lease or user.
-            ["unlistedKeys"] = losses.Entries.Count > 0 || losses.Revisions.Any(lost => !lost.AreKeysKnown),
-            ["leases"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Leases),
-            ["auth"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Authentication),
-            ["otherMetadata"] = losses.Metadata.HasFlag(LostMetadata.Other),
-        };
+                }), ["database"] = losses.UsesRepairedDatabase };
 
     static JsonObject Directory(string path, DataOwner? owner, params (string Name, JsonNode Value)[] fields)
     {

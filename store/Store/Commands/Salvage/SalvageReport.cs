@@ -27,8 +27,6 @@ sealed record SalvageReport(
 
     public StateView View => Salvage.State.View;
 
-    public long Keys => View.KeyCount - Losses.LostKeys.Count;
-
     public string SavedAt => Path.Combine(Salvage.Output, DirectorySalvage.ReportName);
 
     /// <summary>
@@ -49,13 +47,7 @@ sealed record SalvageReport(
         );
         report.Section("RECOVERED", Recovered());
         report.Section("LOST", Lost().DefaultIfEmpty("nothing"));
-        report.Section(
-            "UNVERIFIED",
-            ListKeys(
-                Losses.UnverifiedKeys,
-                "may have stale values or may be incorrectly present or absent; verify them"
-            )
-        );
+        report.Section("UNVERIFIED", Unverified());
         report.Section("WARNING", Warnings());
         report.Section("OUTPUT", Result());
     }
@@ -65,8 +57,8 @@ sealed record SalvageReport(
     IEnumerable<string> Recovered() =>
         [
             $"up to term {Salvage.State.Term}, index {Salvage.State.Index}, revision {View.Revision}",
-            $"{Keys} keys, {Restored.Leases} leases, {View.Auth.Users.Count} users, {View.Auth.Roles.Count} roles;"
-                + $" authentication is {(View.Auth.Enabled ? "enabled" : "disabled")}",
+            $"{View.KeyCount} keys, {Restored.Leases} leases, {View.Auth.Users.Count} users,"
+                + $" {View.Auth.Roles.Count} roles; authentication is {(View.Auth.Enabled ? "enabled" : "disabled")}",
             .. SnapshotReport.DescribeTenants(Restored),
         ];
 
@@ -77,30 +69,30 @@ sealed record SalvageReport(
                 ? $"log entries {lost.First} to {last}, after revision {lost.AfterRevision}"
                 : $"any log entries from {lost.First} onward, that is, all writes after revision {lost.AfterRevision}"
         );
-        var revisions = Losses.Revisions.Select(lost =>
-            $"changes in revisions {lost.First} to {lost.Last}"
-            + (
-                lost.AreKeysKnown
-                    ? ""
-                    : "; keys last written in these revisions are missing, and their names are unknown"
-            )
-        );
-        foreach (var line in Truncate([.. entries, .. revisions]))
+        foreach (var line in Truncate([.. entries]))
             yield return line;
         if (Losses.Entries.Count > 0)
             yield return "The lost entries may have changed any key, lease, user or role that was not overwritten"
                 + " later.";
-        if (Losses.Metadata.HasFlag(LostMetadata.Leases))
-            yield return $"possibly leases; keys attached to a lost lease expire after"
-                + $" {RestoreOptions.LostLeaseSeconds} s";
-        if (Losses.Metadata.HasFlag(LostMetadata.Authentication))
-            yield return "possibly users, roles, tenants and the authentication setting; verify them before clients"
-                + " connect";
-        if (Losses.Metadata.HasFlag(LostMetadata.Other))
-            yield return "possibly alarms and other metadata; writes that the cluster rejected may have been applied";
-        foreach (var line in ListKeys(Losses.LostKeys, "lost their latest value and were omitted"))
-            yield return line;
+        if (!Losses.UsesRepairedDatabase)
+            yield break;
+        yield return "The database is damaged, and its repair cannot determine what was lost. The result may be"
+            + " incomplete and stale.";
+        yield return "Verify the users, roles, tenants and the authentication setting before clients connect.";
+        yield return $"Keys that are attached to a lost lease expire after {RestoreOptions.LostLeaseSeconds} s.";
     }
+
+    IEnumerable<string> Unverified() =>
+        Losses.UnverifiedKeys switch
+        {
+            null => ["all keys; any key may be missing or have a stale value, and deleted keys may have reappeared"],
+            [] => [],
+            var keys =>
+            [
+                $"{keys.Count} keys may have stale values or may be incorrectly present or absent; verify them:",
+                .. Truncate([.. keys.Select(key => "  " + Printable(key))]),
+            ],
+        };
 
     IEnumerable<string> Warnings()
     {
@@ -129,11 +121,6 @@ sealed record SalvageReport(
             $"Start the member with its usual flags and --data-dir {Salvage.Output}, without --wal-dir.",
             "Keep all former members stopped, even if the cluster and member IDs are unchanged.",
         ];
-
-    static IEnumerable<string> ListKeys(IReadOnlyList<ByteString> keys, string description) =>
-        keys.Count == 0
-            ? []
-            : [$"{keys.Count} keys {description}:", .. Truncate([.. keys.Select(key => "  " + Printable(key))])];
 
     static IEnumerable<string> Truncate(IReadOnlyList<string> lines) =>
         lines.Count <= MaxItemsShown
