@@ -100,7 +100,7 @@ test-k3s: sdk
 	@.ci/test-k3s
 
 check-release:
-	@.ci/check-binary out/release/store-$(VERSION)-linux-$(ARCH) out/release/librocksdb-$(VERSION)-linux-$(ARCH).so
+	@.ci/check-binary out/release/store-$(VERSION)-linux-$(ARCH).tar.gz
 
 publish:
 	@.ci/publish "$(VERSION)"

@@ -1,24 +1,18 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace Store.Storage.Engine;
 
 /// <summary>
-/// Loads the RocksDB library that a published executable embeds, so that the executable works when it is copied alone.
-/// Other builds embed nothing, and the runtime finds the library among their dependencies.
+/// Loads the RocksDB library that is installed with the executable, by its absolute path. The loader's search path is
+/// never used, because it could supply another version, or a file that another user controls.
 /// </summary>
-static unsafe partial class RocksLibrary
+static class RocksLibrary
 {
     const string FileName = "librocksdb.so";
 
-    /// <summary>The first page of an ELF file contains its build ID.</summary>
-    const int HeaderBytes = 4096;
-
-    static readonly Lazy<nint> Handle = new(Load);
+    static readonly Lazy<nint> Handle = new(() => Load(AppContext.BaseDirectory));
 
     /// <summary>Loads the library on the first call into RocksDB, which throws if the loading fails.</summary>
     [ModuleInitializer]
@@ -28,85 +22,48 @@ static unsafe partial class RocksLibrary
             name == RocksApi.Library ? Handle.Value : 0
         );
 
-    static nint Load()
+    /// <param name="directory">The directory of the executable, with symbolic links resolved.</param>
+    /// <exception cref="StorageException">The library is missing, untrusted or cannot be loaded.</exception>
+    internal static nint Load(string directory)
     {
-        var copy = Path.Combine(AppContext.BaseDirectory, FileName);
+        if (!Path.IsPathRooted(directory))
+            throw Failure("the directory of the executable is unknown; mount /proc");
+        if (IsShared(directory))
+            throw Failure(
+                $"other users can create files in {directory}; move the executable and {FileName} to a directory of"
+                    + " their own"
+            );
+        var path = PathIn(directory);
+        if (!File.Exists(path))
+            throw Failure($"{path} is missing; install the {FileName} of this release next to the executable");
         try
         {
-            using var embedded = Assembly.GetEntryAssembly()?.GetManifestResourceStream(FileName);
-            if (embedded is not UnmanagedMemoryStream stream)
-                return NativeLibrary.Load(RocksApi.Library, typeof(RocksLibrary).Assembly, searchPath: null);
-            var image = new ReadOnlySpan<byte>(stream.PositionPointer, (int)stream.Length);
-            // Prefer a copy on disk, as the container images have, because its pages are shared and can be evicted.
-            return IsSameBuild(copy, image) && IsProtected(copy) ? NativeLibrary.Load(copy) : LoadFromMemory(image);
+            return NativeLibrary.Load(path);
         }
-        catch (Exception e)
-            when (e is IOException or UnauthorizedAccessException or DllNotFoundException or BadImageFormatException)
+        catch (Exception e) when (e is DllNotFoundException or BadImageFormatException)
         {
-            // The loader's own message is on the last line. The cause is not attached, because its errno would be
-            // classified as a fault of the data directory.
-            throw new StorageException(
-                $"cannot load RocksDB: {e.Message.Trim().Split('\n')[^1]}; install libgcc_s, and either mount /proc and"
-                    + $" allow memfd_create, or copy the library of this release to {copy}"
-            );
+            // The loader's own message is on the last line.
+            throw Failure($"{e.Message.Trim().Split('\n')[^1]}; install libgcc_s and the {FileName} of this release");
         }
     }
 
-    /// <summary>Returns false if another user could have planted the file, as in /tmp.</summary>
-    static bool IsProtected(string path) =>
-        (
-            (File.GetUnixFileMode(path) | File.GetUnixFileMode(AppContext.BaseDirectory))
-            & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)
-        ) == UnixFileMode.None;
-
-    /// <summary>Returns false for a library that an earlier version or an interrupted copy left behind.</summary>
-    static bool IsSameBuild(string path, ReadOnlySpan<byte> image)
+    /// <summary>A build that is not published for one platform has a subdirectory for each platform.</summary>
+    static string PathIn(string directory)
     {
-        try
-        {
-            using var file = File.OpenHandle(path);
-            Span<byte> header = stackalloc byte[HeaderBytes];
-            return RandomAccess.GetLength(file) == image.Length
-                && RandomAccess.Read(file, header, 0) == HeaderBytes
-                && image.StartsWith(header);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
+        var platform = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
+        var portable = Path.Combine(directory, "runtimes", platform, "native", FileName);
+        return File.Exists(portable) ? portable : Path.Combine(directory, FileName);
     }
 
     /// <summary>
-    /// Loads the library from an anonymous file, which needs no writable or executable mount. The vm.memfd_noexec
-    /// setting does not apply, because it restricts only execve.
+    /// Returns whether other users can plant a library although they cannot replace the executable, as in /tmp.
     /// </summary>
-    static nint LoadFromMemory(ReadOnlySpan<byte> image)
+    static bool IsShared(string directory)
     {
-        const uint closeOnExec = 1;
-        var descriptor = memfd_create(FileName, closeOnExec);
-        if (descriptor < 0)
-            throw new IOException($"memfd_create: {Marshal.GetLastPInvokeErrorMessage()}");
-        using var file = new SafeFileHandle(descriptor, ownsHandle: true);
-        RandomAccess.Write(file, image, 0);
-        Evict(image);
-        return NativeLibrary.Load(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{descriptor}"));
+        var mode = File.GetUnixFileMode(directory);
+        return mode.HasFlag(UnixFileMode.StickyBit)
+            && (mode.HasFlag(UnixFileMode.GroupWrite) || mode.HasFlag(UnixFileMode.OtherWrite));
     }
 
-    /// <summary>Removes the embedded copy, a read-only mapping of the executable, from the resident set.</summary>
-    static void Evict(ReadOnlySpan<byte> image)
-    {
-        const int dontNeed = 4;
-        var page = Environment.SystemPageSize;
-        fixed (byte* start = image)
-        {
-            var skipped = (int)(-(nint)start & (page - 1));
-            _ = madvise(start + skipped, (nuint)((image.Length - skipped) / page * page), dontNeed);
-        }
-    }
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int memfd_create(string name, uint flags);
-
-    [LibraryImport("libc")]
-    private static partial int madvise(byte* address, nuint length, int advice);
+    static StorageException Failure(string problem) => new($"cannot load RocksDB: {problem}");
 }

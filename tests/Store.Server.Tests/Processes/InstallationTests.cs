@@ -2,81 +2,52 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Installs the native executable as kubespray installs etcd: by copying one file.</summary>
+/// <summary>Installs the native executable and its library by copying the two files.</summary>
 [Tier2]
-public sealed class SingleFileTests : IDisposable
+public sealed class InstallationTests : IDisposable
 {
-    const string InMemory = "/memfd:librocksdb.so";
-
-    readonly string directory = Directory.CreateTempSubdirectory("store-alone-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-installed-").FullName;
 
     static string Library => Path.Combine(Path.GetDirectoryName(Binaries.Store)!, "librocksdb.so");
 
     string Copy => Path.Combine(directory, "librocksdb.so");
 
     [Fact]
-    public async Task The_executable_serves_when_it_is_copied_alone_and_named_etcd() =>
-        Assert.Equal(InMemory, await LibraryOfMemberAsync());
-
-    [Fact]
-    public async Task The_same_library_next_to_the_executable_is_mapped_from_disk()
+    public async Task The_executable_serves_with_the_library_next_to_it_when_it_is_named_etcd()
     {
-        RequireNative();
-        File.Copy(Library, Copy);
+        InstallLibrary();
         Assert.Equal(Copy, await LibraryOfMemberAsync());
     }
 
     [Fact]
-    public async Task A_library_that_another_user_could_have_planted_is_ignored()
-    {
-        RequireNative();
-        File.Copy(Library, Copy);
-        Shell.Run("chmod", "1777", directory).Succeeded();
-        Assert.Equal(InMemory, await LibraryOfMemberAsync());
-    }
+    public async Task A_missing_library_is_reported_with_its_path_although_the_search_path_has_one() =>
+        Assert.Contains(Copy, await FailureOfMemberAsync(), StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_truncated_library_or_one_from_another_build_is_ignored(bool isTruncated)
+    [Fact]
+    public async Task A_library_that_another_user_could_have_planted_is_rejected()
     {
-        RequireNative();
-        var bytes = await File.ReadAllBytesAsync(Library, TestContext.Current.CancellationToken);
-        // The ELF note with the build ID has a 20-byte value and the type 3.
-        ReadOnlySpan<byte> note = [20, 0, 0, 0, 3, 0, 0, 0, .. "GNU\0"u8];
-        if (!isTruncated)
-            bytes[bytes.AsSpan().IndexOf(note) + note.Length] ^= 1;
-        await File.WriteAllBytesAsync(
-            Copy,
-            isTruncated ? bytes[..100_000] : bytes,
-            TestContext.Current.CancellationToken
-        );
-        Assert.Equal(InMemory, await LibraryOfMemberAsync());
+        InstallLibrary();
+        Shell.Run("chmod", "1777", directory).Succeeded();
+        Assert.Contains(directory, await FailureOfMemberAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_executable_needs_no_mount_that_is_both_writable_and_executable()
     {
         RequireRoot();
-        // The sysctl applies only to the new PID namespace. It exists since Linux 6.3.
+        InstallLibrary();
         const string harden = """
-            [ ! -e /proc/sys/vm/memfd_noexec ] || echo 2 >/proc/sys/vm/memfd_noexec
             mkdir data; mount -t tmpfs -o noexec none data
             for path in /dev/shm /tmp /; do mount -o remount,bind,ro $path 2>/dev/null || true; done
             """;
-        Assert.Equal(InMemory, await LibraryOfMemberAsync(harden));
+        Assert.Equal(Copy, await LibraryOfMemberAsync(harden));
     }
 
     [Fact]
-    public async Task A_library_that_cannot_be_loaded_is_reported_with_the_path_that_fixes_it()
+    public async Task The_library_is_found_without_the_proc_file_system()
     {
         RequireRoot();
-        var (code, _, error) = await RunMemberAsync("mount -t tmpfs none /proc");
-
-        Assert.Equal((int)Protocol.ExitCode.Failure, code);
-        Assert.Contains(Copy, error.TrimEnd().Split('\n')[^1], StringComparison.Ordinal);
-        Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
-        File.Copy(Library, Copy);
+        InstallLibrary();
         Assert.Equal(0, (await RunMemberAsync("mount -t tmpfs none /proc")).ExitCode);
     }
 
@@ -86,6 +57,21 @@ public sealed class SingleFileTests : IDisposable
         Assert.False(File.Exists(Binaries.Store + ".dll"), "STORE_BIN must be the native executable.");
 
     static void RequireRoot() => Prerequisite.RequireRoot("Mounting a file system");
+
+    void InstallLibrary()
+    {
+        RequireNative();
+        File.Copy(Library, Copy);
+    }
+
+    /// <summary>Returns the last line that a member printed before it failed.</summary>
+    async Task<string> FailureOfMemberAsync()
+    {
+        var (code, _, error) = await RunMemberAsync(mounts: null);
+        Assert.Equal((int)Protocol.ExitCode.Failure, code);
+        Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
+        return error.TrimEnd().Split('\n')[^1];
+    }
 
     /// <summary>Returns the file from which a member has mapped RocksDB.</summary>
     async Task<string> LibraryOfMemberAsync(string? mounts = null)
@@ -107,7 +93,8 @@ public sealed class SingleFileTests : IDisposable
         var script = $$"""
             cd {{directory}}
             {{mounts}}
-            env -i ./etcd --data-dir=data --listen-peer-urls={{peer}} \
+            env -i LD_LIBRARY_PATH={{Path.GetDirectoryName(Library)}} \
+                ./etcd --data-dir=data --listen-peer-urls={{peer}} \
                 --listen-client-urls={{client}} --advertise-client-urls={{client}} &
             until curl -sf --noproxy '*' {{client}}/v3/kv/put -d '{"key": "YQ=="}' >/dev/null; do
                 kill -0 $! 2>/dev/null || { wait $!; exit 99; }
