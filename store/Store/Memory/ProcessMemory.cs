@@ -48,8 +48,6 @@ sealed partial class ProcessMemory : IProcessMemory
         else
             GC.Collect(0);
         _ = TrimMalloc(padding: 0);
-        if (compact && hasProc)
-            MappedCode.Unmap();
     }
 
     static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
