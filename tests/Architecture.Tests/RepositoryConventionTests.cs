@@ -44,6 +44,17 @@ public sealed partial class RepositoryConventionTests
     }
 
     [Fact]
+    public void The_product_contains_no_C()
+    {
+        string[] patterns = ["*.c", "*.h", "*.cc", "*.cpp"];
+        var found = patterns
+            .SelectMany(pattern => Repository.SourceFiles(pattern))
+            .Select(file => Repository.Relative(file))
+            .Where(file => !file.StartsWith("tests/", StringComparison.Ordinal));
+        Assert.Empty(found);
+    }
+
+    [Fact]
     public void Product_code_contains_no_markers_of_unfinished_work()
     {
         var found =
