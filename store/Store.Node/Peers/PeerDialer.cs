@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using Store.Net;
 using Store.Net.Dialing;
@@ -12,11 +11,7 @@ namespace Store.Node.Peers;
 
 /// <summary>The result of dialing a member.</summary>
 /// <param name="Stream">The upgraded connection, or <c>null</c> if the member rejected the connection.</param>
-sealed record DialResult(Stream? Stream, HandshakeResponse Response)
-{
-    /// <summary>The underlying socket, or <c>null</c> if the member rejected the connection.</summary>
-    public Socket? Socket { get; init; }
-}
+sealed record DialResult(Stream? Stream, HandshakeResponse Response);
 
 /// <summary>
 /// Opens connections to other members and performs the peer handshake. The caller is responsible for retries.
@@ -77,7 +72,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         using var request = new HttpRequestMessage(HttpMethod.Get, TargetOf(url));
         foreach (var (name, value) in hello.Headers(Convert.ToBase64String(RandomNumberGenerator.GetBytes(16))))
             request.Headers.TryAddWithoutValidation(name, value);
-        var (response, socket) = await tls.SendOnceAsync(url, request, cancellationToken);
+        var response = await tls.SendOnceAsync(url, request, cancellationToken);
         var reply = HandshakeResponse.Parse(name =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
@@ -85,7 +80,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
             reply = reply with { Result = HandshakeResult.FormerCluster };
         // The stream owns the connection from here on.
         if (reply is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
-            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply) { Socket = socket };
+            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply);
         using (response)
         {
             return reply is { Result: not HandshakeResult.Accepted }
