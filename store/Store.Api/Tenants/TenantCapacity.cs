@@ -34,7 +34,8 @@ public sealed class TenantCapacity(INode node, ApiOptions options)
     public Status? Check(TenantImportStart import, Tenant tenant)
     {
         var view = node.View;
-        var (limits, bytes) = (view.Auth.Tenants.LimitsOf(tenant), KeyspaceUsage.BytesOf(import, tenant.IsRoleTenant));
+        var limits = view.Auth.Tenants.LimitsOf(tenant);
+        var bytes = KeyspaceUsage.BytesOf(import, tenant.IsRoleTenant);
         if (bytes > limits.QuotaBytes)
             return Exhausted(
                 $"the snapshot needs {ByteSize.Format(bytes)}, but the tenant's quota is"

@@ -17,7 +17,8 @@ public static class TenantDescriber
     /// <summary>Returns the tenant's definition and usage. The endpoint's private key is never included.</summary>
     public static TenantInfo Describe(StateView view, Tenant tenant, bool withCertificates = true)
     {
-        var (record, usage) = (tenant.Record, view.UsageOf(tenant.Id));
+        var record = tenant.Record;
+        var usage = view.UsageOf(tenant.Id);
         return new()
         {
             Name = tenant.Name,

@@ -27,7 +27,9 @@ static class TenantErrors
 
     static string? CauseOf(StoreError error, Command command, StateView view)
     {
-        var (auth, create, update) = (view.Auth, command.Tenant?.Create, command.Tenant?.Update);
+        var auth = view.Auth;
+        var create = command.Tenant?.Create;
+        var update = command.Tenant?.Update;
         var target = command.UserGrantRole is { } grant
             ? auth.Tenants.WithRole(grant.Role)
             : auth.Tenants.Find(update?.Name ?? command.Tenant?.Begin?.Name ?? "");

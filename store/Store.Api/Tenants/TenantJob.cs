@@ -22,7 +22,8 @@ public sealed class TenantJob(INode node, BatchPacer pacer, Tenant tenant, Cance
     /// <summary>Waits for this job's turn, and then applies a batch as part of the operation.</summary>
     public Task<StoreError> WriteAsync(TenantBatch batch)
     {
-        (batch.Tenant, batch.Operation) = (tenant.Id, Operation.Id);
+        batch.Tenant = tenant.Id;
+        batch.Operation = Operation.Id;
         return pacer.RunAsync(() => ProposeAsync(new() { Batch = batch }), canceled);
     }
 

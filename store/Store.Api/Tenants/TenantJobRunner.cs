@@ -72,13 +72,14 @@ public sealed partial class TenantJobRunner(
         foreach (var (id, tenant) in wanted.Where(operation => !running.ContainsKey(operation.Key)))
         {
             var cancel = new CancellationTokenSource();
-            running[id] = (cancel, Task.Run(() => RetryAsync(new(node, pacer, tenant, cancel.Token))));
+            running[id] = (cancel, Task.Run(() => RetryAsync(new TenantJob(node, pacer, tenant, cancel.Token))));
         }
     }
 
     async Task RetryAsync(TenantJob job)
     {
-        var (name, state) = (job.Tenant.Name, job.Operation.State);
+        var name = job.Tenant.Name;
+        var state = job.Operation.State;
         LogStarted(logger, name, state);
         for (var retry = 0; !job.Canceled.IsCancellationRequested; retry++)
         {

@@ -45,13 +45,14 @@ sealed class ChangeStream(
         };
         // The old data is discarded only after the source has started to send the new.
         await using var batches = source.CopyAsync(identity, canceled).GetAsyncEnumerator(canceled);
-        var hasBatch = await batches.MoveNextAsync();
-        for (var isFirst = true; hasBatch; (isFirst, hasBatch) = (false, await batches.MoveNextAsync()))
+        var hasBegun = false;
+        while (await batches.MoveNextAsync())
         {
-            if (isFirst)
+            if (!hasBegun)
             {
                 await writer.StepAsync(new() { BeginCopy = info, Progress = progress });
                 await writer.PurgeAsync();
+                hasBegun = true;
             }
             progress = new(progress) { CopiedBytes = progress.CopiedBytes + batches.Current.Changes.Length };
             await writer.WriteAsync(batches.Current, progress);
@@ -67,7 +68,8 @@ sealed class ChangeStream(
     /// </summary>
     public async Task<bool> FollowAsync()
     {
-        (request.AfterRevision, syncedMs) = (writer.Current.Progress.Revision, writer.Current.Progress.SyncedTimeMs);
+        request.AfterRevision = writer.Current.Progress.Revision;
+        syncedMs = writer.Current.Progress.SyncedTimeMs;
         while (writer.Current.Link.Intent == LinkIntent.Follow)
         {
             if (await PullAsync(isExact: false) is not { } pulled)
@@ -85,11 +87,9 @@ sealed class ChangeStream(
         {
             if (!await CatchUpAsync())
                 return false;
-            if (
-                (LinkPlanner.CheckPromotion(target.View, target.QuotaBytes) ?? await CompareAsync(verified)) is
-                { } unfit
-            )
-                return await FailAsync(link, unfit);
+            var problem = LinkPlanner.CheckPromotion(target.View, target.QuotaBytes) ?? await CompareAsync(verified);
+            if (problem is not null)
+                return await FailAsync(link, problem);
             verified = (request.AfterRevision, target.View.Revision.Value);
             if (!await CatchUpAsync(untilSteady: true))
                 return false;
@@ -150,7 +150,8 @@ sealed class ChangeStream(
             target.DigestAsync(writer.Tenant, after.Target, canceled),
             source.DigestAsync(digest, canceled)
         );
-        var (own, theirs) = (digests[0], digests[1]);
+        var own = digests[0];
+        var theirs = digests[1];
         return own.Equals(theirs)
             ? null
             : LinkPlanner.ProblemOf(
@@ -174,7 +175,8 @@ sealed class ChangeStream(
             await writer.WriteAsync(batch, ProgressOf(pulled));
         if (request.WithMetadata)
             metadataDueMs = started + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
-        (request.AfterRevision, request.AuthRevision) = (batch.Revision, pulled.AuthRevision);
+        request.AfterRevision = batch.Revision;
+        request.AuthRevision = pulled.AuthRevision;
         request.LeaseDigest = pulled.LeaseDigest;
         return pulled;
     }

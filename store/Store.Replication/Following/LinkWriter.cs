@@ -30,7 +30,9 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
 
     public async Task StepAsync(LinkStep step)
     {
-        (step.Tenant, step.Link, step.Sequence) = (opened.Tenant, opened.Link.Id, ++sequence);
+        step.Tenant = opened.Tenant;
+        step.Link = opened.Link.Id;
+        step.Sequence = ++sequence;
         await ProposeAsync(new() { Step = step });
     }
 

@@ -20,13 +20,15 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
     {
         sources.Clean();
         var changed = new SemaphoreSlim(0);
-        var (published, wasLeader) = (node.View.Replication, false);
+        var published = node.View.Replication;
+        var wasLeader = false;
         node.Published += view =>
         {
             var isLeader = view.Replication.Links.Count > 0 && node.IsLeader;
             if ((!ReferenceEquals(published, view.Replication) || isLeader != wasLeader) && changed.CurrentCount == 0)
                 changed.Release();
-            (published, wasLeader) = (view.Replication, isLeader);
+            published = view.Replication;
+            wasLeader = isLeader;
         };
         for (var logged = ReplicationView.Empty; !stopping.IsCancellationRequested; )
         {

@@ -59,8 +59,10 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
     /// </summary>
     internal static Task<T> HashAsync<T>(Func<Action, T> hash, CancellationToken cancellationToken)
     {
-        var (grace, slice) = (TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(2));
-        var (started, resumed) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp());
+        var grace = TimeSpan.FromMilliseconds(100);
+        var slice = TimeSpan.FromMilliseconds(2);
+        var started = Stopwatch.GetTimestamp();
+        var resumed = Stopwatch.GetTimestamp();
         return Task.Factory.StartNew(
             () => hash(OnPage),
             cancellationToken,

@@ -15,7 +15,8 @@ static partial class ReplicationLog
             RoleChanged(logger, now.Role, now.Record.Epochs.LastOrDefault()?.Number ?? 0, view.Revision.Value);
         foreach (var (id, link) in now.Links)
         {
-            var (old, tenant) = (before.Links.GetValueOrDefault(id), view.Auth.Tenants.Find(id)?.Name ?? "");
+            var old = before.Links.GetValueOrDefault(id);
+            var tenant = view.Auth.Tenants.Find(id)?.Name ?? "";
             if (link.Link.Stage != old?.Link.Stage || link.Link.Intent != old.Link.Intent)
                 LinkChanged(logger, tenant, link.Link.Stage, link.Link.Intent, link.Progress.Revision);
             if (link.Progress.Problem is { } problem && problem.Reason != old?.Progress.Problem?.Reason)

@@ -16,7 +16,9 @@ sealed class BackupChanges : IDisposable
 
     BackupChanges(UnpackedBackups unpacked, ulong appliedIndex, long after)
     {
-        (this.unpacked, AppliedIndex, Revision) = (unpacked, appliedIndex, after);
+        this.unpacked = unpacked;
+        AppliedIndex = appliedIndex;
+        Revision = after;
         var backend = unpacked.Backend;
         Epochs = BackendChanges.EpochsOf(backend.Read);
         batches = BackendChanges.Read(backend.Read, BackendChanges.AuthOf(backend.Read), after).GetEnumerator();
@@ -65,7 +67,8 @@ sealed class BackupChanges : IDisposable
     /// <summary>Returns the next whole revisions. A typical incremental backup fits into one batch.</summary>
     public ChangeBatch Read()
     {
-        var (merged, changes) = (new ChangeBatch(), new MemoryStream());
+        var merged = new ChangeBatch();
+        var changes = new MemoryStream();
         while (!IsComplete && changes.Length < ChangeReader.DefaultPullBytes && batches.MoveNext())
         {
             IsComplete = batches.Current.HasAllLeases;

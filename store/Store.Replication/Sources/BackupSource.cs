@@ -46,8 +46,9 @@ sealed class BackupSource : IChangeSource
     public BackupSource(BackupLocation location, string scratchDirectory)
     {
         target = location.Options.Open();
-        (tail, reader) = (new(target, location.Key, location.Cluster), new(target, location.Key));
-        scratch = new(scratchDirectory);
+        tail = new BackupTail(target, location.Key, location.Cluster);
+        reader = new BackupReader(target, location.Key);
+        scratch = new ScratchSpace(scratchDirectory);
     }
 
     public bool CanFence => false;
@@ -121,10 +122,8 @@ sealed class BackupSource : IChangeSource
         if (gapPolls >= GapPolls || (current is null && listed!.MayBeOfOtherHistory(after)))
             return null;
         var batch = hasChanges ? current!.Read() : new() { Revision = after };
-        var (authRevision, timeMs) = (
-            batch.Auth?.Revision ?? request.AuthRevision,
-            listed!.TimeOf(batch.Revision).ToUnixTimeMilliseconds()
-        );
+        var authRevision = batch.Auth?.Revision ?? request.AuthRevision;
+        var timeMs = listed!.TimeOf(batch.Revision).ToUnixTimeMilliseconds();
         if (authRevision == request.AuthRevision)
             batch.Auth = null;
         return new()

@@ -26,7 +26,8 @@ sealed class EtcdDigest(EtcdClient etcd, bool withModRevision)
 
     async Task<ContentDigest> OfAllAsync(long revision, CancellationToken cancellationToken)
     {
-        var (digest, ends) = (new ContentDigest(), new List<ByteString>());
+        var digest = new ContentDigest();
+        var ends = new List<ByteString>();
         var range = new RangeRequest
         {
             Key = EtcdClient.Zero,
@@ -62,7 +63,8 @@ sealed class EtcdDigest(EtcdClient etcd, bool withModRevision)
         };
         foreach (var end in pageEnds)
         {
-            (range.Key, range.RangeEnd) = (range.RangeEnd, end);
+            range.Key = range.RangeEnd;
+            range.RangeEnd = end;
             var page = await etcd.RangeAsync(range, cancellationToken);
             // The count includes the keys that were filtered out.
             Add(digest, page, page.Count);

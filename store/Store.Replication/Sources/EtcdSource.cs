@@ -74,7 +74,8 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        (wasCopiedWhileFenced, compacted) = (isFenced, Revision.Initial.Value);
+        wasCopiedWhileFenced = isFenced;
+        compacted = Revision.Initial.Value;
         copiedAuth = isMigration ? await etcd.AuthVersionAsync(cancellationToken) : null;
         await RevisionAsync(identity, cancellationToken);
         try
@@ -108,7 +109,8 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             return Interrupt($"etcd went back to revision {latest}");
         if (await watch.ReadAsync(request.AfterRevision, latest, cancellationToken) is not { } read)
             return Interrupt(watch.Interruption);
-        var (isCurrent, now) = (read.Revision >= latest, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var isCurrent = read.Revision >= latest;
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         // etcd does not record when a revision was written, so the time at which it was seen is used.
         currentAtMs = isCurrent ? now : currentAtMs;
         var response = new PullResponse
@@ -196,7 +198,8 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             : used.Count > 0 ? 0
             : response.LeaseDigest;
         var batch = response.Batch;
-        (batch.HasAllLeases, response.LeaseDigest) = (all is not null && known != response.LeaseDigest, known);
+        batch.HasAllLeases = all is not null && known != response.LeaseDigest;
+        response.LeaseDigest = known;
         batch.Leases.Add(await leases.FindAsync(batch.HasAllLeases ? all! : used, cancellationToken));
         if (batch.HasAllLeases)
             leases.Reset(batch.Leases);

@@ -6,6 +6,7 @@ using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.State.Links;
+using Store.State.Mvcc;
 
 namespace Store.Replication.Sources;
 
@@ -62,7 +63,8 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
     async Task OpenAsync(long after, CancellationToken cancellationToken)
     {
         Dispose();
-        (member, position) = (etcd.Current, after);
+        member = etcd.Current;
+        position = after;
         call = await member.InvokeAsync(
             (channel, headers) =>
                 Task.FromResult(
@@ -90,7 +92,8 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
 
     async Task<WatchedChanges?> CollectAsync(long until, CancellationToken cancellationToken)
     {
-        var (changes, leases) = (new ChangeCodec(), new HashSet<long>());
+        var changes = new ChangeCodec();
+        var leases = new HashSet<long>();
         while (position < until && changes.Bytes < ChangeReader.DefaultPullBytes)
         {
             var response = await NextAsync(cancellationToken);
@@ -114,9 +117,9 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
                     return Interrupt($"revision {position} is missing from etcd's watch stream");
                 foreach (var (sub, change) in revision.Index())
                     changes.Add(
-                        new(
-                            new(new(position), sub),
-                            change.Type == Event.Types.EventType.Delete,
+                        new ReplicatedChange(
+                            new RowId(new Revision(position), sub),
+                            IsDelete: change.Type == Event.Types.EventType.Delete,
                             change.Kv.ToByteArray()
                         )
                     );

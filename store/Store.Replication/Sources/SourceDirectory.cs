@@ -18,7 +18,8 @@ public sealed class SourceDirectory : IDisposable
     public SourceDirectory(string parent, Source source, string? credentials)
     {
         root = Path.Combine(parent, Guid.NewGuid().ToString("n"));
-        (Scratch, Credentials) = (Path.Combine(root, "scratch"), credentials ?? Path.Combine(root, "credentials"));
+        Scratch = Path.Combine(root, "scratch");
+        Credentials = credentials ?? Path.Combine(root, "credentials");
         PrivateFile.CreateDirectory(Scratch);
         if (credentials is not null)
             return;
@@ -43,7 +44,9 @@ public sealed class SourceDirectory : IDisposable
     /// <exception cref="ReplicationException">A certificate has no key, or a key has no certificate.</exception>
     public MemberOptions MemberAt(Uri url)
     {
-        var (cert, key, password) = (Find("tls.crt"), Find("tls.key"), Find("password"));
+        var cert = Find("tls.crt");
+        var key = Find("tls.key");
+        var password = Find("password");
         if (cert is null != key is null)
             throw new ReplicationException(
                 ProblemReason.AccessDenied,

@@ -29,7 +29,9 @@ public static class SourceErrors
     /// <summary>Explains the failure of a call to a member of a StoreCluster or of etcd.</summary>
     internal static ReplicationException Explain(Exception failure, MemberOptions member)
     {
-        var (rpc, host, detail) = (RpcOf(failure), member.Endpoint.Authority, Describe(failure));
+        var rpc = RpcOf(failure);
+        var host = member.Endpoint.Authority;
+        var detail = Describe(failure);
         // A stored credential is a temporary file, of which the user knows only the name.
         if (member.CAFile is { } file)
             detail = detail.Replace(file, Path.GetFileName(file), StringComparison.Ordinal);

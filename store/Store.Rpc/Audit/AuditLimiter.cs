@@ -50,7 +50,10 @@ public sealed class AuditLimiter(AuditLog log, TimeProvider time)
         await Task.Delay(TimeSpan.FromSeconds(1), time);
         long count;
         lock (gate)
-            (count, suppressed) = (suppressed, 0);
+        {
+            count = suppressed;
+            suppressed = 0;
+        }
         log.Add(Encoding.UTF8.GetBytes($"{{\"time\":\"{log.Now:O}\",\"suppressed\":{count}}}\n"));
     }
 }

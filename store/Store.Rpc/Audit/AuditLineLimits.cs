@@ -17,10 +17,22 @@ public sealed record AuditLineLimits(int TextChars, int WrittenKeys, int ReadKey
     /// default <c>--max-txn-ops</c>, and they keep a line below 512 KiB. The line for a transaction with 128 puts stays
     /// below 64 KiB.
     /// </summary>
-    public static readonly AuditLineLimits Authorized = new(1 << 10, 2_048, 128, 24 << 10, 16 << 10);
+    public static readonly AuditLineLimits Authorized = new(
+        TextChars: 1 << 10,
+        WrittenKeys: 2_048,
+        ReadKeys: 128,
+        KeysBytes: 24 << 10,
+        RequestBytes: 16 << 10
+    );
 
     /// <summary>The limits for unauthorized calls, which keep a line below 8 KiB.</summary>
-    public static readonly AuditLineLimits Unauthorized = new(128, 4, 4, 256, 512);
+    public static readonly AuditLineLimits Unauthorized = new(
+        TextChars: 128,
+        WrittenKeys: 4,
+        ReadKeys: 4,
+        KeysBytes: 256,
+        RequestBytes: 512
+    );
 
     /// <summary>Truncates text to <see cref="TextChars"/> characters and appends "..." if it was longer.</summary>
     public string Truncate(string text) => text.Length <= TextChars ? text : text[..TextChars] + "...";

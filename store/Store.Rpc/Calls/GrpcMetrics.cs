@@ -67,10 +67,8 @@ public sealed class GrpcMetrics
             "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
             () => All.Values.SelectMany(m => m.seconds.Samples(m.labels))
         );
-        var (successSeconds, failureSeconds) = (
-            RequestSeconds("Range", failed: false),
-            RequestSeconds("Range", failed: true)
-        );
+        var successSeconds = RequestSeconds("Range", failed: false);
+        var failureSeconds = RequestSeconds("Range", failed: true);
         MetricRegistry.Add(
             "etcd_server_range_duration_seconds",
             "histogram",

@@ -30,7 +30,8 @@ public sealed class IncomingMessage : IDisposable
         memory.Dispose();
         memory = default;
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
-        (memory, HasMemoryPermit) = (await acquire(), true);
+        memory = await acquire();
+        HasMemoryPermit = true;
         deadline.CancelAfter(timeout);
     }
 

@@ -27,7 +27,10 @@ public abstract class RpcMethod
     )
     {
         Descriptor = FindDescriptor(request, type);
-        (Type, Access, Traits, Routes) = (type, access, traits, routes);
+        Type = type;
+        Access = access;
+        Traits = traits;
+        Routes = routes;
         Path = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
         Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
         // Discard unknown fields, which would otherwise use up to 65 times their encoded size in memory.

@@ -16,8 +16,12 @@ public readonly struct RpcResult
     readonly object? value;
     readonly IDisposable? ownedResource;
 
-    RpcResult(StoreError error, object? value, IDisposable? ownedResource = null) =>
-        (Error, this.value, this.ownedResource) = (error, value, ownedResource);
+    RpcResult(StoreError error, object? value, IDisposable? ownedResource = null)
+    {
+        Error = error;
+        this.value = value;
+        this.ownedResource = ownedResource;
+    }
 
     /// <summary>
     /// The store error. It is <see cref="StoreError.None"/> if the operation succeeded or if the failure is described

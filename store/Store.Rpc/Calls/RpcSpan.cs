@@ -24,7 +24,8 @@ public readonly struct RpcSpan(Activity? rpc, Activity? work)
         _ = ActivityContext.TryParse(headers.TraceParent, headers.TraceState, isRemote: true, out var parent);
         if (Source.StartActivity(method.Path[1..], ActivityKind.Server, parent) is not { } rpc)
             return default;
-        var (service, name) = (method.Descriptor.Service.FullName, method.Descriptor.Name);
+        var service = method.Descriptor.Service.FullName;
+        var name = method.Descriptor.Name;
         rpc.SetTag("rpc.system", "grpc").SetTag("rpc.service", service).SetTag("rpc.method", name);
         var isTraced = method.Has(MethodTraits.Traced);
         return new(rpc, isTraced ? Source.StartActivity(JsonNamingPolicy.SnakeCaseLower.ConvertName(name)) : null);
@@ -50,7 +51,8 @@ public readonly struct RpcSpan(Activity? rpc, Activity? work)
     /// </summary>
     static void AddSteps(Activity parent, RunningRequest request)
     {
-        var (now, end) = (DateTimeOffset.UtcNow, Stopwatch.GetTimestamp());
+        var now = DateTimeOffset.UtcNow;
+        var end = Stopwatch.GetTimestamp();
         foreach (var step in RequestSteps.Build(request, end))
         {
             using var span = Source.StartActivity(

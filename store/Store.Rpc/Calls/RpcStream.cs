@@ -19,7 +19,7 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
         CancellationTokenRegistration Registration,
         CancellationToken Token
     )> terminationConditions = [];
-    readonly SemaphoreSlim receiving = new(1);
+    readonly SemaphoreSlim receiving = new(initialCount: 1);
 
     /// <summary>Creates the stream of a call.</summary>
     /// <param name="receive">Reads the next request into the call and runs the pipeline stages on it.</param>
@@ -30,7 +30,10 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
         Func<CancellationToken, ValueTask<RpcResult>> receive
     )
     {
-        (Context, this.responses, this.metrics, this.receive) = (context, responses, metrics, receive);
+        Context = context;
+        this.responses = responses;
+        this.metrics = metrics;
+        this.receive = receive;
         ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         Ended = ended.Token;
     }

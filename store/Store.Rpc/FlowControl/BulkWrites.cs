@@ -24,7 +24,8 @@ public sealed class BulkWrites(TimeProvider time)
     long? otherLightAt;
 
     /// <summary>The limiter that allows each tenant one bulk write at a time.</summary>
-    public FairLimiter Turns { get; } = new(new(1, 1, int.MaxValue, 0), time);
+    public FairLimiter Turns { get; } =
+        new(new FairLimits(PerClient: 1, PerClientContended: 1, Total: int.MaxValue, ContentionWindow: 0), time);
 
     /// <summary>Records a write and returns whether it must acquire a permit from <see cref="Turns"/>.</summary>
     /// <param name="cost">See <see cref="FlowController.RequestCost"/>.</param>

@@ -114,7 +114,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
         public PartialRequest(ClientConnection connected)
         {
-            (this.connected, client) = (connected, connected.CurrentClient);
+            this.connected = connected;
+            client = connected.CurrentClient;
             connected.Activity.AddPartialRequests(1);
             client.AddPartial(1);
         }
@@ -149,7 +150,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
             if (counted == share || isClosed)
                 return true;
             counted?.RemoveConnection();
-            (Share, counted) = (share, share.TryAddConnection(maxConnections) ? share : null);
+            Share = share;
+            counted = share.TryAddConnection(maxConnections) ? share : null;
             if (counted is not null)
                 return true;
         }
@@ -191,7 +193,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         lock (gate)
         {
             counted?.RemoveConnection();
-            (Share, counted) = (null, null);
+            Share = null;
+            counted = null;
         }
     }
 
@@ -201,7 +204,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         lock (gate)
         {
             counted?.RemoveConnection();
-            (isClosed, counted) = (true, null);
+            isClosed = true;
+            counted = null;
         }
     }
 

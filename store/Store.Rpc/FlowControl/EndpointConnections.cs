@@ -21,7 +21,8 @@ public sealed class EndpointConnections
     /// <summary>Must be called for each published view, in order.</summary>
     public void OnPublished(StateView view)
     {
-        var (before, now) = (published, view.Auth.Tenants);
+        var before = published;
+        var now = view.Auth.Tenants;
         published = now;
         if (before is not null && !ReferenceEquals(before, now) && !tenants.IsEmpty)
             _ = Task.Run(() => CloseDeleted(before, now));

@@ -22,7 +22,9 @@ public sealed class FlowController
         var perClient = Math.Min(options.RequestsPerClient, requests / 2);
         var contended = Math.Min(options.RequestsPerClientContended, requests / 2);
         var concurrency = new FairLimits(perClient, contended, requests, window) { Guaranteed = 1 };
-        (Requests, TenantWatches, Tenants) = (new(concurrency, time), new(concurrency, time), new(time));
+        Requests = new FairLimiter(concurrency, time);
+        TenantWatches = new FairLimiter(concurrency, time);
+        Tenants = new TenantShares(time);
 
         Bytes = new(
             Requests: ShortLived(Math.Min(responseBytes, budget.Proposals)),
@@ -34,11 +36,11 @@ public sealed class FlowController
         var cpus = Math.Max(1, Environment.ProcessorCount / 2);
         var snapshots = Math.Min(4, budget.Snapshots - 1);
         Work = new(
-            Passwords: Exclusive(cpus, cpus),
-            Scans: Exclusive(cpus, cpus),
-            Hashes: Exclusive(2, 4),
-            PastEvents: Exclusive(2, 4),
-            Snapshots: new(new(snapshots, snapshots, budget.Snapshots, 0), time)
+            Passwords: Exclusive(perClient: cpus, total: cpus),
+            Scans: Exclusive(perClient: cpus, total: cpus),
+            Hashes: Exclusive(perClient: 2, total: 4),
+            PastEvents: Exclusive(perClient: 2, total: 4),
+            Snapshots: Limiter(perClient: snapshots, contended: snapshots, total: budget.Snapshots, window: 0)
         );
 
         Memory = new(budget.Clients);
@@ -47,13 +49,17 @@ public sealed class FlowController
         SendTimeout = new(options.ClientIoTimeout, time);
 
         // One client can hold the whole budget, and an additional 50% remains available to other clients.
-        FairLimiter ShortLived(long bytes) => new(new(bytes, bytes / 16, bytes + bytes / 2, window), time);
+        FairLimiter ShortLived(long bytes) =>
+            Limiter(perClient: bytes, contended: bytes / 16, total: bytes + bytes / 2, window);
 
         // An unread message does not block the client's other streams until the client's budget is exhausted.
-        FairLimiter Streamed(long bytes) => new(new(bytes, bytes, 2 * bytes, 0), time);
+        FairLimiter Streamed(long bytes) => Limiter(perClient: bytes, contended: bytes, total: 2 * bytes, window: 0);
 
         // Under contention, each client runs one operation at a time.
-        FairLimiter Exclusive(int perClient, int total) => new(new(perClient, 1, total, window), time);
+        FairLimiter Exclusive(int perClient, int total) => Limiter(perClient, contended: 1, total, window);
+
+        FairLimiter Limiter(long perClient, long contended, long total, long window) =>
+            new(new FairLimits(perClient, contended, total, window), time);
     }
 
     /// <summary>

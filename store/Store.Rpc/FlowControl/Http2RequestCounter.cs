@@ -30,7 +30,8 @@ sealed class Http2RequestCounter
         while (true)
         {
             var skipped = Math.Min(bytesToSkip, bytes.Length - position);
-            (position, bytesToSkip) = (position + skipped, bytesToSkip - skipped);
+            position += skipped;
+            bytesToSkip -= skipped;
             var read = (int)Math.Min(HeaderBytes - headerLength, bytes.Length - position);
             if (bytesToSkip > 0 || read == 0)
                 return (position, requests);
@@ -41,10 +42,12 @@ sealed class Http2RequestCounter
                     return (position, requests);
                 requests++;
             }
-            (position, headerLength) = (position + read, headerLength + read);
+            position += read;
+            headerLength += read;
             if (headerLength < HeaderBytes)
                 return (position, requests);
-            (bytesToSkip, headerLength) = (BinaryPrimitives.ReadUInt32BigEndian(header) >> 8, 0);
+            bytesToSkip = BinaryPrimitives.ReadUInt32BigEndian(header) >> 8;
+            headerLength = 0;
         }
     }
 }

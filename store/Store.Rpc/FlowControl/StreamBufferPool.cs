@@ -72,7 +72,8 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
             charged.AddBuffer(-Bytes, use);
             if (larger is not null)
                 pool.large.Return(larger);
-            (account, larger) = (null, null);
+            account = null;
+            larger = null;
             pool.blocks.Return(this);
         }
     }

@@ -48,7 +48,10 @@ public sealed class WriteRateLimit(TimeProvider time)
             }
             Charge(cost);
             if (delay > TimeSpan.Zero)
-                (waiting, Delayed) = (waiting + 1, Delayed + 1);
+            {
+                waiting++;
+                Delayed++;
+            }
             return delay;
         }
     }

@@ -65,7 +65,8 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
                 if (hasPermit || progress.ScannedBytes <= GrpcFrame.SmallMessageBytes)
                     continue;
-                (memory, hasPermit) = (await Limiter.AcquireAsync(cancellationToken, limits.Bytes), true);
+                memory = await Limiter.AcquireAsync(cancellationToken, limits.Bytes);
+                hasPermit = true;
                 // Restart the timeout, because the client is not responsible for the time spent waiting for memory.
                 started = time.GetTimestamp();
                 timer?.Change(limits.Time, Timeout.InfiniteTimeSpan);

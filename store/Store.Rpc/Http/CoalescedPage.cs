@@ -14,7 +14,9 @@ namespace Store.Rpc.Http;
 )]
 sealed class CoalescedPage(Func<ReadOnlyMemory<byte>> render)
 {
-    readonly ConcurrencyLimiter limiter = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
+    readonly ConcurrencyLimiter limiter = new(
+        new ConcurrencyLimiterOptions { PermitLimit = 1, QueueLimit = int.MaxValue }
+    );
     ReadOnlyMemory<byte>? last;
 
     /// <summary>The number of renders that have started.</summary>

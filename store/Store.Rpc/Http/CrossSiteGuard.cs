@@ -28,7 +28,8 @@ public sealed class CrossSiteGuard(HttpOptions options, IEnumerable<Uri> ownUrls
     /// <summary>Returns the reason for rejecting a request, or <c>null</c> if the request is allowed.</summary>
     public string? GetRejectionReason(HttpContext http)
     {
-        var (site, origin) = (http.Request.Headers[Site].ToString(), http.Request.Headers.Origin.ToString());
+        var site = http.Request.Headers[Site].ToString();
+        var origin = http.Request.Headers.Origin.ToString();
         if (site.Length == 0 && origin.Length == 0)
             return null;
         if (IsCrossOrigin(site, origin, HostOf(http.Request)) && !IsAllowed(origin))

@@ -35,7 +35,8 @@ public static class MetricsEndpoint
     /// </summary>
     public sealed class ScrapeLimiter
     {
-        public ConcurrencyLimiter Scrapes { get; } = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
+        public ConcurrencyLimiter Scrapes { get; } =
+            new(new ConcurrencyLimiterOptions { PermitLimit = 1, QueueLimit = int.MaxValue });
     }
 
     public static async Task ServeAsync(HttpContext http)

@@ -54,7 +54,8 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
     /// <summary>Ranks the tenants and returns one group per label value. Calls must not overlap.</summary>
     internal List<TenantGroup> Sample(StateView view)
     {
-        var (tenants, now) = (view.Auth.Tenants, time.GetTimestamp());
+        var tenants = view.Auth.Tenants;
+        var now = time.GetTimestamp();
         var decay = Math.Pow(0.5, time.GetElapsedTime(sampledAt, now) / HalfLife);
         sampledAt = now;
         RemoveDeleted(tenants);
@@ -64,7 +65,8 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
             [.. samples.Where(each => each.Tenant.Name != Others).Select(Rank)],
             MaxExported
         );
-        var (groups, others) = (new List<TenantGroup>(), new TenantGroup(Others, shared, []));
+        var groups = new List<TenantGroup>();
+        var others = new TenantGroup(Others, shared, []);
         foreach (var sample in samples)
         {
             if (selected.Contains(sample.Tenant.Id))
@@ -133,7 +135,8 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
         public void Update(TenantShare? share, TenantSeries series, double decay)
         {
             var requests = Requests.Value;
-            (RecentRequests, requestsBefore) = (RecentRequests * decay + requests - requestsBefore, requests);
+            RecentRequests = RecentRequests * decay + requests - requestsBefore;
+            requestsBefore = requests;
             RecentThrottling *= decay;
             if (share is null)
                 return;

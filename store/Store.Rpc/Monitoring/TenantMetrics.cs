@@ -14,8 +14,11 @@ public sealed class TenantMetrics
     readonly INode node;
     readonly Func<List<TenantGroup>> groups;
 
-    TenantMetrics(INode node, TenantActivity activity) =>
-        (this.node, groups) = (node, MetricRegistry.OncePerScrape(() => activity.Sample(node.View)));
+    TenantMetrics(INode node, TenantActivity activity)
+    {
+        this.node = node;
+        groups = MetricRegistry.OncePerScrape(() => activity.Sample(node.View));
+    }
 
     public static void Observe(INode node, TenantActivity activity)
     {

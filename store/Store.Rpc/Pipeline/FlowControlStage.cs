@@ -37,7 +37,8 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         // requests that can still be served must not queue behind them.
         if (call.Method.Flow != FlowClass.Limited || !node.HasLeader)
             return default;
-        var (client, cost) = (call.Client, FlowController.RequestCost(bytes));
+        var client = call.Client;
+        var cost = FlowController.RequestCost(bytes);
         if (!flow.Requests.TryAcquire(client, cost, out var permit))
             return flow.Requests.IsQueueFull(client) ? new(StoreError.TooManyRequests) : WaitAsync(call, cost);
         HoldUntilSent(call, permit);

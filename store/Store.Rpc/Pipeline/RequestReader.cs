@@ -44,7 +44,8 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
                 if (buffer.Length >= GrpcFrame.PrefixBytes + bytes)
                 {
                     TrafficMetrics.ReceivedBytes.Add(GrpcFrame.PrefixBytes + bytes);
-                    (call.Payload, call.RequestBytes) = (buffer.Slice(GrpcFrame.PrefixBytes, bytes), bytes);
+                    call.Payload = buffer.Slice(GrpcFrame.PrefixBytes, bytes);
+                    call.RequestBytes = bytes;
                     call.PayloadEnd = call.Method.IsDuplex ? call.Payload.End : buffer.End;
                     return format == 1 ? await DecompressAsync(call, cancellationToken) : default(RpcResult);
                 }
@@ -111,7 +112,8 @@ sealed class RequestReader(FlowController flow, int maxMessageBytes)
         {
             if (GrpcFrame.Decompress(call.Payload, maxMessageBytes) is not { } plain)
                 return GrpcFrame.TooLarge(maxMessageBytes + 1L, maxMessageBytes);
-            (call.Payload, call.RequestBytes) = (new ReadOnlySequence<byte>(plain), plain.Length);
+            call.Payload = new ReadOnlySequence<byte>(plain);
+            call.RequestBytes = plain.Length;
             return default;
         }
         catch (InvalidDataException exception)

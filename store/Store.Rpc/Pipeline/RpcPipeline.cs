@@ -88,7 +88,8 @@ public sealed class RpcPipeline(
                 if (!result.Failed)
                     await sendResponse(call, result);
             }
-            (call.Status, call.Error) = (result.Status, result.Error);
+            call.Status = result.Status;
+            call.Error = result.Error;
         }
         catch (Exception exception)
         {

@@ -34,7 +34,8 @@ sealed class TelemetryStage(INode node, RunningRequests running, TenantActivity 
 
     public override void OnEnd(RpcCall call)
     {
-        var (trace, code) = (call.Trace, call.Status.StatusCode);
+        var trace = call.Trace;
+        var code = call.Status.StatusCode;
         var duration = Stopwatch.GetElapsedTime(call.StartedAt);
         call.Method.Metrics?.Ended(duration, code, isReadOnly: trace?.Write is null);
         if (call.Tenant is { } tenant)

@@ -44,7 +44,8 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
 
     RpcResult Enter(RpcCall call, AuthView auth)
     {
-        (call.Tenant, call.Keyspace) = (auth.TenantOf(call.Credentials.User), auth.KeyspaceOf(call.Credentials.User));
+        call.Tenant = auth.TenantOf(call.Credentials.User);
+        call.Keyspace = auth.KeyspaceOf(call.Credentials.User);
         call.Audit?.Tenant = call.Tenant;
         if (SelectedTenant(call) is { } name && Select(call, auth, name) is var error and not StoreError.None)
             return error;

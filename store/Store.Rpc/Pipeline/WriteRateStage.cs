@@ -51,7 +51,8 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
         var permit = call.Permit;
         permit?.Dispose();
         call.Incoming?.Dispose();
-        (call.Permit, call.Incoming) = (null, null);
+        call.Permit = null;
+        call.Incoming = null;
         call.Charge(call.RequestBytes);
         if (delay > TimeSpan.Zero)
             await limit.WaitAsync(delay, cost, call.Aborted);

@@ -70,7 +70,8 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
     public async ValueTask<AuthResult> AuthenticateAsync(HttpContext http)
     {
         var caller = AuthResult.Anonymous;
-        var (connection, token) = (http.Features.Get<ClientConnection>(), GrpcHeaders.TokenOf(http.Request.Headers));
+        var connection = http.Features.Get<ClientConnection>();
+        var token = GrpcHeaders.TokenOf(http.Request.Headers);
         var pinned = connection?.PinnedTenant;
         if (token is not null)
             caller = await tokens.IdentifyAsync(token, http.RequestAborted);
@@ -84,7 +85,10 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
                 connection?.SetAuthenticatedUser(token, user);
         }
         if (AuditedCall.From(http) is { } audited)
-            (audited.User, audited.IsAuthorized) = (caller.Credentials.User ?? "", false);
+        {
+            audited.User = caller.Credentials.User ?? "";
+            audited.IsAuthorized = false;
+        }
         return caller;
     }
 

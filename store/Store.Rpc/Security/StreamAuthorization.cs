@@ -70,7 +70,9 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
         {
             if (granted is not null)
                 Compare(granted, view);
-            (granted, compared, user) = (view, view, bearer.Credentials.User ?? "");
+            granted = view;
+            compared = view;
+            user = bearer.Credentials.User ?? "";
         }
         // Users or roles may have changed since the permission check.
         Recheck();

@@ -75,9 +75,16 @@ public sealed class RunningRequest(RunningRequests.Group? group, int slot) : IPr
 
     public void Begin(string path, Client client, long now, KeyFinder? findKey = null)
     {
-        (Path, Client, this.findKey) = (path, client, findKey);
-        (Write, Applying, Applied, Pause) = (null, 0, 0, TimeInterval.None);
-        (MessageBytes, ResponseBytes, prefixLength) = (0, 0, 0);
+        Path = path;
+        Client = client;
+        this.findKey = findKey;
+        Write = null;
+        Applying = 0;
+        Applied = 0;
+        Pause = TimeInterval.None;
+        MessageBytes = 0;
+        ResponseBytes = 0;
+        prefixLength = 0;
         stepCount = 0;
         Enter(RequestSteps.Receiving, now);
         Volatile.Write(ref started, now);

@@ -24,7 +24,7 @@ public sealed class RunningRequests
 
     public RunningRequest Enter(string path, Client client, long now, KeyFinder? findKey = null)
     {
-        var request = TryRent() ?? new(null, 0);
+        var request = TryRent() ?? new RunningRequest(group: null, slot: 0);
         request.Begin(path, client, now, findKey);
         return request;
     }

@@ -56,7 +56,13 @@ public sealed class GrpcEndpoint
     }
 
     public static void AddServices(IServiceCollection services) =>
-        services.AddRouting().AddGrpc(grpc => (grpc.MaxSendMessageSize, grpc.IgnoreUnknownServices) = (null, true));
+        services
+            .AddRouting()
+            .AddGrpc(grpc =>
+            {
+                grpc.MaxSendMessageSize = null;
+                grpc.IgnoreUnknownServices = true;
+            });
 
     public Task ServeAsync(RpcCall call)
     {

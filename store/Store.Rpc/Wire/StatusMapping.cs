@@ -400,7 +400,7 @@ public static class StatusMapping
     /// </summary>
     public static RpcException ToException(StoreError error) => new(ToStatus(error));
 
-    public static RpcException ToException(StatusCode code, string text) => new(new(code, text));
+    public static RpcException ToException(StatusCode code, string text) => new(new Status(code, text));
 
     /// <inheritdoc cref="ToException(StoreError)"/>
     public static void ThrowIfFailed(this StoreError error)
