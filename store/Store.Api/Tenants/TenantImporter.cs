@@ -22,7 +22,7 @@ public sealed class TenantImporter(
     ApiOptions options
 )
 {
-    /// <summary>Together, these values let an import outlast a leader election.</summary>
+    /// <summary>The attempts and their delay are enough for an import to continue after a leader election.</summary>
     const int MaxAttempts = 10;
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
@@ -100,7 +100,7 @@ public sealed class TenantImporter(
         yield return batcher.Flush();
     }
 
-    /// <summary>Also succeeds if an earlier attempt that timed out has ended the operation.</summary>
+    /// <summary>Ends the import. Also succeeds if an earlier attempt timed out but was applied.</summary>
     async Task<StoreError> EndAsync(TenantJob job)
     {
         var error = await job.EndAsync();

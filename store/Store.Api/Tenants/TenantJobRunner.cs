@@ -45,7 +45,7 @@ public sealed partial class TenantJobRunner(
         };
         while (!stopping.IsCancellationRequested)
         {
-            // A standby's tenants only mirror the operations that run at its primary.
+            // A standby runs no jobs. Its primary runs them, and the standby replicates their results.
             var view = node.View;
             await SynchronizeAsync(
                 view.Replication.WriteError == StoreError.None ? view.Auth.Tenants : TenantDirectory.Empty

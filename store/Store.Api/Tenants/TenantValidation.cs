@@ -65,7 +65,7 @@ static class TenantValidation
             ? Invalid($"the owner is too long: use at most {MaxOwnerLength} characters")
             : null;
 
-    /// <summary>Renewing a certificate does not count, so that it succeeds even at the limit.</summary>
+    /// <summary>A certificate renewal does not count as growth, so that it succeeds even at the limit.</summary>
     static long GrowthOf(TenantUpdateRequest request, Tenant? tenant) =>
         request.AddUsers.Sum(user => user.Length)
         + (tenant?.Record.Endpoint is { ServerNames.Count: > 0 } ? 0 : request.Endpoint?.CalculateSize() ?? 0);

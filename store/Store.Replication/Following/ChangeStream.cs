@@ -22,7 +22,8 @@ sealed class ChangeStream(
 
     /// <summary>
     /// The source is fenced once a pull is this small, because the pause lasts as long as the last pull takes to apply.
-    /// On a slow link, the size never gets that low, and a number of pulls that keep up is enough.
+    /// On a slow link, pulls never become that small. The source is then fenced after <see cref="SteadyPulls"/>
+    /// consecutive pulls have reached its current revision.
     /// </summary>
     const int SmallPullBytes = 128 << 10,
         SteadyPulls = 10;
@@ -43,7 +44,7 @@ sealed class ChangeStream(
             TotalBytes = info.Bytes,
             SyncedTimeMs = target.NowMs,
         };
-        // The old data is discarded only after the source has started to send the new.
+        // The old data is discarded only after the source has sent the first batch of the new data.
         await using var batches = source.CopyAsync(identity, canceled).GetAsyncEnumerator(canceled);
         var hasBegun = false;
         while (await batches.MoveNextAsync())
@@ -165,7 +166,7 @@ sealed class ChangeStream(
     async Task<PullResponse?> PullAsync(bool isExact)
     {
         var started = target.NowMs;
-        // The second condition holds if the clock has been set back.
+        // The last condition holds if the clock has been set back.
         request.WithMetadata = isExact || started >= metadataDueMs || started < syncedMs;
         if (await source.PullAsync(request.Clone(), canceled) is not { } pulled)
             return null;

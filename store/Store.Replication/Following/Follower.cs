@@ -23,7 +23,7 @@ public sealed class Follower(IChangeSource source, IChangeTarget target, uint te
     static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2), Jitter: 0);
     static readonly TimeSpan MonitorInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The duration after which a session counts as having worked, which resets the backoff.</summary>
+    /// <summary>A session that has run for this long resets the backoff when it fails.</summary>
     const long HealthySessionMs = 5_000;
 
     int failures;
@@ -132,7 +132,8 @@ public sealed class Follower(IChangeSource source, IChangeTarget target, uint te
     }
 
     /// <summary>
-    /// A switchover that cannot start is canceled, so that it does not happen unexpectedly much later.
+    /// Records the source's role and any problem. A switchover that cannot start is canceled, so that it does not
+    /// happen unexpectedly much later.
     /// </summary>
     static async Task ReportContactAsync(LinkWriter writer, SourceInfo info, Problem? problem)
     {
@@ -144,7 +145,8 @@ public sealed class Follower(IChangeSource source, IChangeTarget target, uint te
                     Fail = new() { Attempt = link.Link.Attempt, Problem = problem },
                 }
             );
-        // The revision is recorded only with other changes, or a monitoring primary would write to its log constantly.
+        // A new source revision alone is not recorded. Otherwise, a primary that monitors its standby would append to
+        // its log every second.
         var contact = new LinkProgress(link.Progress) { SourceRole = info.Role, Problem = problem };
         if (!contact.Equals(link.Progress) || contact.SourceRevision == 0)
             await writer.ReportAsync(new(contact) { SourceRevision = info.Revision });

@@ -17,7 +17,7 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
 
     ulong sequence = opened.Sequence;
 
-    /// <summary>The link as it is now, including requests that users have made during the session.</summary>
+    /// <summary>The current state of the link, including requests that users have made during the session.</summary>
     public LinkState Current =>
         target.View.Replication.Links.GetValueOrDefault(opened.Tenant) is { } link && link.Link.Id == opened.Link.Id
             ? link

@@ -10,7 +10,7 @@ namespace Store.Replication.Service;
 /// <summary>Runs a <see cref="Follower"/> for each link while this member is the leader.</summary>
 public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory sources, ILogger logger)
 {
-    /// <summary>The interval of the leadership check, and of the attempts to open a source.</summary>
+    /// <summary>The interval between leadership checks, and between attempts to open a source.</summary>
     static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     readonly Dictionary<uint, (Job Job, CancellationTokenSource Cancel, Task Done)> running = [];
@@ -106,15 +106,16 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
         }
         using (open)
         {
-            // A link whose source cannot be opened still reports that, and can still be canceled.
+            // The follower runs even if the source cannot be opened, to report the error and to process a cancellation.
             var follower = new Follower(open?.Source ?? new UnusableSource(unusable!), target, tenant);
             await (open is null ? follower.RunOnceAsync(canceled) : follower.RunAsync(canceled));
         }
     }
 
     /// <summary>
-    /// What a follower was started for. A change restarts the follower, which interrupts a call to a source that does
-    /// not respond. A switchover request is not such a change, because it would restart a copy.
+    /// The settings with which a follower was started. A change of them restarts the follower, which interrupts a call
+    /// to a source that does not respond. They exclude a switchover request, because a restart would discard a running
+    /// copy.
     /// </summary>
     sealed record Job(ulong Link, Source? Source, (LinkIntent, bool)? Cancellation, bool IsMonitoring);
 }

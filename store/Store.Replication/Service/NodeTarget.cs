@@ -23,7 +23,7 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
 
     public long QuotaBytes => Math.Max(0, options.QuotaBytes);
 
-    /// <summary>Leaves room in a request for the fields of the command.</summary>
+    /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);
 
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -54,8 +54,9 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
         Task.Delay(delay, time, cancellationToken);
 
     /// <summary>
-    /// Runs a hash on its own thread. A long one uses at most half of a CPU, because the cluster serves clients
-    /// meanwhile. The short one during a switchover's pause is never slowed down.
+    /// Runs a hash on its own thread. After a grace period, the thread uses at most half of a CPU, because the cluster
+    /// is still serving clients. The hash that runs while a switchover pauses writes normally ends within the grace
+    /// period.
     /// </summary>
     internal static Task<T> HashAsync<T>(Func<Action, T> hash, CancellationToken cancellationToken)
     {

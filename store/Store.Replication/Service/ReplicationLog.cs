@@ -5,7 +5,10 @@ using Store.State.Views;
 
 namespace Store.Replication.Service;
 
-/// <summary>Logs the changes of the replicated state, so that every member's log has the same account.</summary>
+/// <summary>
+/// Logs changes of the role and the links. They are derived from the replicated state, so every member logs the same
+/// events.
+/// </summary>
 static partial class ReplicationLog
 {
     public static void LogChanges(ILogger logger, ReplicationView before, StateView view)

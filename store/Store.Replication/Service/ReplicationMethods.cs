@@ -21,7 +21,8 @@ public static class ReplicationMethods
         ];
 
     /// <summary>
-    /// A target's requests do not queue behind those of clients, so that load does not turn into lag.
+    /// A target's requests do not queue behind those of clients, so that client load does not increase the replication
+    /// lag.
     /// </summary>
     public static RpcMethod[] Methods(SourceService source) =>
         [

@@ -62,7 +62,8 @@ public sealed class SourceService(MemberIdentity identity, INode node, FlowContr
         node.ProposeAsync(new() { Replication = new() { Unfence = request } }, call, identity);
 
     /// <summary>
-    /// A target that is ahead must compare its history again. It must not copy the source, as it does if it is behind.
+    /// A target that is ahead of the source must compare the two histories again. Unlike a target that is too far
+    /// behind, it must not start a new copy, which would discard its newer writes.
     /// </summary>
     static StoreError Explain(StoreError error) =>
         error == StoreError.FutureRevision ? StoreError.SourceChanged : error;

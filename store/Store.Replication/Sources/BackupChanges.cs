@@ -40,7 +40,7 @@ sealed class BackupChanges : IDisposable
 
     /// <summary>
     /// Downloads the first file that has later revisions, or else the last file, which has the latest users and leases.
-    /// Only a backup that was merged by concatenation has more than one.
+    /// A backup has several files only if it was merged by concatenation.
     /// </summary>
     public static async Task<BackupChanges> OpenAsync(
         Manifest backup,

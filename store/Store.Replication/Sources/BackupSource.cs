@@ -32,7 +32,7 @@ sealed class BackupSource : IChangeSource
     readonly BackupReader reader;
     readonly ScratchSpace scratch;
 
-    /// <summary>The last listing. It is repeated only when all of its backups have been read.</summary>
+    /// <summary>The latest listing. The location is listed again only when all of its backups have been read.</summary>
     RecentBackups? listed;
 
     /// <summary>The newest backup when the source was last described, and its epochs.</summary>
@@ -57,7 +57,8 @@ sealed class BackupSource : IChangeSource
 
     public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
     {
-        // A follower that is blocked, or whose cluster has been promoted, describes its source constantly.
+        // Limit the rate of listings, because a follower that is blocked or whose cluster has been promoted calls this
+        // method in a loop.
         if (describedAt != 0 && PollInterval - Stopwatch.GetElapsedTime(describedAt) is { Ticks: > 0 } pause)
             await Task.Delay(pause, cancellationToken);
         describedAt = Stopwatch.GetTimestamp();
@@ -73,7 +74,8 @@ sealed class BackupSource : IChangeSource
         {
             Epochs = { described.Value.Epochs },
             Revision = backups.Newest.To,
-            // A snapshot file is larger than its data. A target with the same quota as the source must not be rejected.
+            // A snapshot file is larger than its data. Its size must not cause the rejection of a target that has the
+            // same quota as the source.
             Bytes = backups.Full.PlainBytes / 4 * 3,
         };
         if (backups.ChecksumOf(checksumRevision) is { } checksum)

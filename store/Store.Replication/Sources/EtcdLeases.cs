@@ -22,7 +22,7 @@ sealed class EtcdLeases(EtcdClient etcd)
             seconds[lease.Id] = lease.Ttl;
     }
 
-    /// <summary>Returns those of the leases that are cached or still exist.</summary>
+    /// <summary>Returns the requested leases, except those that are not cached and no longer exist in etcd.</summary>
     public async Task<List<ReplicatedLease>> FindAsync(IReadOnlySet<long> ids, CancellationToken cancellationToken)
     {
         await Parallel.ForEachAsync(

@@ -130,7 +130,9 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
     public Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken) =>
         digest.ComputeAsync(request, cancellationToken);
 
-    /// <summary>An import yields to any other CORRUPT alarm, so that two targets cannot both take over.</summary>
+    /// <summary>
+    /// An import fails to fence etcd if another CORRUPT alarm is active, so that two targets cannot both take over.
+    /// </summary>
     public async Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken)
     {
         await RevisionAsync(request.Identity, cancellationToken);

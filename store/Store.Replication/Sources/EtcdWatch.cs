@@ -19,14 +19,16 @@ sealed record WatchedChanges(ByteString Changes, long Revision, IReadOnlySet<lon
 /// </summary>
 sealed class EtcdWatch(EtcdClient etcd) : IDisposable
 {
-    /// <summary>The limit for the next response. The member is known to have the changes, so it is not idle.</summary>
+    /// <summary>
+    /// The timeout for the next response. The member is known to have the changes, so silence indicates a failure.
+    /// </summary>
     static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(2);
 
     AsyncDuplexStreamingCall<WatchRequest, WatchResponse>? call;
     MemberClient? member;
     long position;
 
-    /// <summary>Why the last read returned <c>null</c>.</summary>
+    /// <summary>The reason why the last read returned <c>null</c>.</summary>
     public string Interruption { get; private set; } = "";
 
     /// <summary>

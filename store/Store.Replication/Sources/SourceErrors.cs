@@ -11,7 +11,7 @@ namespace Store.Replication.Sources;
 /// <summary>Explains the errors of a source and of the connection to it.</summary>
 public static class SourceErrors
 {
-    /// <summary>Returns what went wrong with a call, without a remedy.</summary>
+    /// <summary>Describes the failure of a call, without advice on how to fix it.</summary>
     public static string Describe(Exception failure) =>
         RpcOf(failure) switch
         {
@@ -32,7 +32,7 @@ public static class SourceErrors
         var rpc = RpcOf(failure);
         var host = member.Endpoint.Authority;
         var detail = Describe(failure);
-        // A stored credential is a temporary file, of which the user knows only the name.
+        // Stored credentials are written to temporary files. Omit their directory, which means nothing to the user.
         if (member.CAFile is { } file)
             detail = detail.Replace(file, Path.GetFileName(file), StringComparison.Ordinal);
         if (rpc is null && failure is BackupException)
@@ -54,7 +54,9 @@ public static class SourceErrors
         };
     }
 
-    /// <summary>Explains a failure to read a backup location. Its message already has the remedy.</summary>
+    /// <summary>
+    /// Explains a failure to read a backup location. The exception's message already includes advice.
+    /// </summary>
     internal static ReplicationException Explain(BackupException failure) =>
         new(
             failure.Failure switch

@@ -27,7 +27,7 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
 {
     public StandbyOptions? Flags => flags;
 
-    /// <summary>Returns what is wrong with a source, or <c>null</c> if it is well formed.</summary>
+    /// <summary>Validates a source. Returns the error message, or <c>null</c> if the source is valid.</summary>
     /// <param name="isMove">Whether the target is a tenant.</param>
     public static string? Validate(Source? source, bool isMove)
     {
@@ -59,7 +59,7 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
             Directory.Delete(directory, recursive: true);
     }
 
-    /// <summary>Returns the source that this member uses for a link, or <c>null</c> if it knows none.</summary>
+    /// <summary>Returns the source that this member uses for a link, or <c>null</c> if none is configured.</summary>
     public Source? SourceOf(uint tenant, Link link) => tenant == 0 && flags is not null ? flags.Source : link.Source;
 
     /// <exception cref="ReplicationException">The source is unknown, or its credentials cannot be read.</exception>

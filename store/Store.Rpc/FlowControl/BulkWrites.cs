@@ -3,9 +3,9 @@ using Store.Telemetry.Throttling;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Makes a tenant that writes in bulk take turns while tenants that write little are active. Fair queuing alone would
-/// let it saturate the disk and the CPU, which raises everyone's latency. With one write in flight, its rate adapts to
-/// the hardware and falls as latency rises. This class is thread-safe.
+/// Limits a tenant with a high write rate to one write at a time while tenants with low rates are active. Fair queuing
+/// alone would let it saturate the disk and the CPU, which raises the latency of all tenants. With one write in flight,
+/// its rate adapts to the hardware and falls as latency rises. This class is thread-safe.
 /// </summary>
 public sealed class BulkWrites(TimeProvider time)
 {

@@ -6,8 +6,8 @@ using Store.State.Views;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Closes the connections to a tenant's endpoint when the copy that a move left behind is deleted. This class is
-/// thread-safe.
+/// Closes the connections to a tenant's endpoint when the tenant is deleted after it has moved to another cluster. This
+/// class is thread-safe.
 /// </summary>
 /// <remarks>
 /// Until then, a request is rejected with GOAWAY, which sends the client to the new cluster. A connection that stayed

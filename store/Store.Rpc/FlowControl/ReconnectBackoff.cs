@@ -1,6 +1,8 @@
 namespace Store.Rpc.FlowControl;
 
-/// <summary>Paces the reconnects of clients that the member sends away. This class is thread-safe.</summary>
+/// <summary>
+/// Limits the reconnect rate of clients whose connections the member closes with GOAWAY. This class is thread-safe.
+/// </summary>
 /// <remarks>
 /// A gRPC client reconnects without a backoff after GOAWAY. While its endpoint still leads to this member, the TLS
 /// handshakes of one API server would occupy a whole CPU. A connection therefore stays open for a minimum time. That
@@ -12,13 +14,15 @@ sealed class ReconnectBackoff(TimeProvider time)
     static readonly TimeSpan MaxLifetime = TimeSpan.FromSeconds(1);
     static readonly TimeSpan ResetAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>The lifetime relative to how long clients have been sent away.</summary>
+    /// <summary>
+    /// The ratio of a connection's minimum lifetime to the time for which the member has been rejecting clients.
+    /// </summary>
     const double Ratio = 0.25;
 
     readonly Lock gate = new();
     (long First, long Last)? closes;
 
-    /// <summary>Records that a client is sent away, and returns how long its connection must stay open.</summary>
+    /// <summary>Records that a client is rejected, and returns how long its connection must stay open.</summary>
     /// <param name="openedAt">The timestamp at which the connection was established.</param>
     public TimeSpan NextDelay(long openedAt)
     {

@@ -3,8 +3,8 @@ using Store.Telemetry.Throttling;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// What one tenant uses on this member. All of its users and connections are one <see cref="Client"/>. The totals
-/// start at zero when the member starts. This class is thread-safe.
+/// The resource usage of one tenant on this member. All of its users and connections count as one <see cref="Client"/>.
+/// The totals start at zero when the member starts. This class is thread-safe.
 /// </summary>
 public sealed class TenantShare(uint id, TimeProvider time)
 {

@@ -32,7 +32,7 @@ public sealed class TenantShares(TimeProvider time)
 
     /// <summary>
     /// Returns the share of the tenant that a connection's client certificate belongs to, or <c>null</c>. A server name
-    /// alone proves nothing, because any client can request it.
+    /// alone does not identify the tenant, because any client can request it.
     /// </summary>
     public TenantShare? OfCertificate(IFeatureCollection connection, AuthView auth) =>
         connection.Get<ClientCertificateName>() is { } certificate

@@ -9,7 +9,7 @@ namespace Store.Rpc.FlowControl;
 public sealed class WriteRateLimit(TimeProvider time)
 {
     /// <summary>
-    /// The time for which an unused rate accumulates, so that bursts such as a rollout are not slowed.
+    /// The period over which unused capacity accumulates, so that bursts such as a rollout are not slowed.
     /// </summary>
     public static readonly TimeSpan Burst = TimeSpan.FromSeconds(30);
 

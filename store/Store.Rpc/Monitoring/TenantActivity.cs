@@ -23,7 +23,7 @@ sealed record TenantGroup(string Label, TenantSeries Series, List<TenantSample> 
 /// <summary>
 /// Counts the requests of each tenant. At most <see cref="MaxExported"/> tenants have their own series, and the others
 /// share one. A request is counted in the series that its tenant has at that time, so no counter ever decreases when
-/// tenants change places.
+/// the ranking changes.
 /// </summary>
 public sealed class TenantActivity(INode node, FlowController flow, TimeProvider time)
 {

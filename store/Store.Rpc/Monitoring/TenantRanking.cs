@@ -22,7 +22,7 @@ static class TenantRanking
 
     /// <summary>
     /// Returns at most <paramref name="max"/> IDs. The tenants closest to their limits come first, because alerts need
-    /// their series, and at least a quarter of the places go to the busiest tenants.
+    /// their series, and at least a quarter of the series go to the busiest tenants.
     /// </summary>
     public static HashSet<uint> Select(IReadOnlyCollection<RankedTenant> tenants, int max)
     {

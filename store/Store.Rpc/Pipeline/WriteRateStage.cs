@@ -20,7 +20,7 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
         var limit = cost.CanAdd ? share.Additions : share.Removals;
         // Waiting writes count as long-lived memory, whose threshold leaves room for the tenant's other requests.
         var canWait = call.Connection!.Memory.HasCapacity(MemoryUse.LongLived);
-        // A write rate that is configured for the tenant itself is a promise, so such a tenant never takes turns.
+        // A tenant with an explicitly configured write rate may use all of it, so the bulk limit does not apply.
         var takesTurns =
             flow.Tenants.Bulk.MustTakeTurns(share, FlowController.RequestCost(call.RequestBytes))
             && call.Method.Flow == FlowClass.Limited
@@ -34,7 +34,8 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
 
     public override RpcResult OnResponse(RpcCall call, RpcResult response)
     {
-        // Release the turn before the response is sent, so that a client that does not read cannot keep it.
+        // Release the bulk write permit before the response is sent, so that a client that does not read cannot keep
+        // it.
         OnEnd(call);
         return response;
     }
