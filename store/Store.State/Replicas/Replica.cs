@@ -9,6 +9,9 @@ using Store.Raft.Membership;
 using Store.Raft.Messages;
 using Store.State.Auth;
 using Store.State.Commands;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Mvcc;
 using Store.State.StateMachines;
 using Store.State.Time;
 
@@ -22,98 +25,82 @@ namespace Store.State.Replicas;
 /// ReadIndex round. The first call returns the messages and disk writes for a batch. Committed entries are applied in
 /// the following call, so that applying them does not delay that I/O. Call <see cref="TakeEffects"/> until
 /// <see cref="HasEffects"/> is <c>false</c>.</para>
+/// <para>Each concern is a class that owns its state. This class decides the order in which they see each event.</para>
 /// </summary>
-public sealed partial class Replica
+public sealed class Replica
 {
-    /// <summary>
-    /// The number of election timeouts for which a removed member keeps running. Another member may not know yet that
-    /// the removal is committed. The delay lets that member campaign in the old configuration and receive the removed
-    /// member's vote.
-    /// </summary>
-    const int RemovedElectionTimeouts = 3;
+    static readonly Ready EmptyReady = new();
 
     readonly ReplicaOptions options;
     readonly RaftNode raft;
-    readonly PendingProposals pending;
-    readonly Func<ulong, bool> isAwaited;
-    readonly WaitingReads reads;
+    readonly TickClock clock;
+    readonly LocalState state;
+    readonly LeaderTracker leader;
+    readonly PeerTracker peers;
+    readonly MemberRemoval removal;
     readonly LogRetention retention;
-    readonly LeaseClock leases;
-    readonly ClockObserver clocks = new();
+    readonly CommittedEntries committed;
+    readonly LinearizableReads reads;
+    readonly RequestedTransfer transfer;
+    readonly IntegrityMonitor integrity;
+    readonly StateRebuilder rebuilder;
+    readonly MembershipChanges changes;
+    readonly ProposalTracker proposals;
+    readonly Backpressure backpressure;
+    readonly RevisionTimeRecorder revisionTimes;
+    readonly LeaderDuties duties;
     readonly ReplayBarrier replay = new();
-    readonly NodeId self;
-    StateMachine state;
+    readonly EffectBuffer<Reply> replies = new();
+    readonly EffectBuffer<GrantedToken> tokens = new();
+    readonly EffectBuffer<IMessage> leaseResponses = new();
 
-    long now;
-    NodeId leader;
-    Term term;
-    RaftRole role;
+    /// <summary>Whether a leader was elected since the host last took the effects.</summary>
+    bool hasNewLeader;
 
-    /// <summary>
-    /// The tick at which this member first saw a leader after starting, or <c>null</c> if it has not seen one yet.
-    /// </summary>
-    long? firstLeaderTick;
-
-    /// <summary>
-    /// The tick at which this member learned of the most recent leader. The value is kept while there is no leader.
-    /// </summary>
-    long leaderSinceTick;
-
-    List<ProposedEntry> proposals = [];
-    readonly List<ulong> proposalIds = [];
-    readonly Queue<(ConfigChangeKind Kind, MemberChange Change)> changes = new();
-    (ulong RequestId, NodeId Target, long Deadline)? transfer;
-
-    /// <summary>The target of the last leadership transfer that this member initiated automatically.</summary>
-    NodeId lastTransferee;
-    bool proposalsArrived;
-    bool leaderChanged;
-
-    List<Entry> committed = [];
-    SnapshotMetadata? restoring;
-    bool removed;
-
-    /// <summary>The tick at which a removed member shuts down, or <c>null</c> if no shutdown is scheduled.</summary>
-    long? leaveTick;
-    bool leaving;
-
-    List<Reply> replies = [];
-    List<ReadReply> readReplies = [];
-    List<GrantedToken> tokens = [];
-    List<IMessage> leaseResponses = [];
+    bool hasUnpublishedView;
 
     public Replica(ReplicaOptions options, RaftStart start, StateMachine state, Random random)
     {
+        var self = options.Raft.Id;
         this.options = options;
-        this.state = state;
-        self = options.Raft.Id;
-        raft = new(options.Raft, start, random);
-        pending = new(options.RequestTimeoutTicks);
-        isAwaited = pending.Contains;
-        reads = new((ulong)random.NextInt64() << 16, options.RequestTimeoutTicks, options.Ticks(500));
-        retention = new(raft, options);
-        leases = new(options.TickMilliseconds);
+        this.state = new LocalState(state);
+        raft = new RaftNode(options.Raft, start, random);
+        clock = new TickClock(options);
+        leader = new LeaderTracker(raft, clock);
+        peers = new PeerTracker(self, raft, clock);
+        removal = new MemberRemoval(self, clock);
+        retention = new LogRetention(raft, options);
+        committed = new CommittedEntries(options);
+        reads = new LinearizableReads(raft, clock, leader, firstContext: (ulong)random.NextInt64() << 16);
+        transfer = new RequestedTransfer(self, raft, clock, leader, replies);
+
+        var proposer = new LeaderProposer(raft, this.state);
+        integrity = new IntegrityMonitor(raft, clock, this.state, leader, peers, proposer, FailWaitingRequests);
+        rebuilder = integrity.Rebuilder;
+        changes = new MembershipChanges(options, raft, this.state, leader, peers, integrity.Handover);
+        proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, replies);
+        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals);
+        revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
+        duties = new LeaderDuties(options, clock, this.state, leader, removal, proposer, integrity, revisionTimes);
+
         replay.Observe(raft);
-        LeaveIfRemoved();
-        UpdateIntegrityState();
-        UpdateCorruptionState();
+        removal.Observe(state.View.Cluster);
+        integrity.OnApplied();
+        rebuilder.Update();
     }
 
-    public StateMachine State => state;
+    public StateMachine State => state.Machine;
 
     public RaftStatus Status => raft.Status;
 
     public LogIndex CommitIndex => raft.CommitIndex;
 
-    /// <summary>The number of requests proposed by this member that are waiting for a result.</summary>
-    public int PendingCount => pending.Count;
+    public NodeId Leader => leader.Id;
 
-    public NodeId Leader => leader;
-
-    public bool IsLeader => role == RaftRole.Leader;
+    public bool IsLeader => leader.IsSelf;
 
     /// <summary>Whether the state may be older than one that was served before. It must not be served.</summary>
-    public bool IsReplaying => !replay.IsPassedBy(new(state.AppliedTerm, state.Applied));
+    public bool IsReplaying => !replay.IsPassedBy(new LogEnd(State.AppliedTerm, State.Applied));
 
     /// <summary>
     /// Whether a WAL write has been pending for longer than an election timeout. A member with a stalled disk does not
@@ -121,45 +108,165 @@ public sealed partial class Replica
     /// </summary>
     public bool IsDiskStalled => raft.IsDiskStalled;
 
+    public StateCondition Condition => rebuilder.Condition;
+
     /// <summary>
-    /// The number of leader changes observed, including the first election and any reelection of the same leader.
+    /// Whether the state is corrupt and cannot be replaced, either because there is no other member or because no
+    /// healthy member has been available for a full request timeout.
     /// </summary>
-    public long LeaderChanges { get; private set; }
+    public bool IsUnrepairable => rebuilder.IsUnrepairable;
+
+    /// <summary>
+    /// Whether the local state is corrupt or possibly incorrect. Such a state must not be sent as a snapshot, because
+    /// an incorrect state could then gain a majority, as in this example:
+    /// <list type="number">
+    /// <item>In a three-member cluster, the leader has an incorrect state, one follower has the correct state, and the
+    /// third member is offline.</item>
+    /// <item>The third member reconnects, is too far behind to catch up from the log, and receives the leader's
+    /// snapshot.</item>
+    /// <item>Two members now agree on the incorrect state, so the correct state is overwritten.</item>
+    /// </list>
+    /// If the third member can catch up from the log instead, its hash breaks the tie. Otherwise an administrator must
+    /// remove the member with the incorrect state.
+    /// </summary>
+    public bool IsStateSuspect => integrity.IsStateSuspect;
 
     /// <summary>
     /// The current time, set by the host before each tick. A leader records it in the log as the time of the latest
     /// revision.
     /// </summary>
-    public ClockReading Clock { get; set; }
+    public ClockReading Clock
+    {
+        get => revisionTimes.Reading;
+        set => revisionTimes.Reading = value;
+    }
 
     /// <summary>The current estimate of the cluster clock. This property can be read from any thread.</summary>
-    public ClockEstimate? ClockEstimate => clocks.Estimate;
+    public ClockEstimate? ClockEstimate => revisionTimes.Estimate;
 
-    public void Tick()
-    {
-        now++;
-        raft.Tick();
-        clocks.Observe(state.LatestTimedRevision, Clock.MonotonicMs);
-        ObserveLeadership();
-        LockedTick();
-        ExpireRequests();
-        if (reads.Retry(now, immediately: false) is { } context)
-        {
-            ReadIndexRetries++;
-            raft.ReadIndex(context);
-        }
-        ResumeProposing();
-        if (IsLeader && !removed)
-            LeaderTick();
-        RebuildTick();
-        if (now >= leaveTick)
-            (leaving, leaveTick) = (true, null);
-    }
+    /// <summary>The number of requests proposed by this member that are waiting for a result.</summary>
+    public int PendingCount => proposals.Count;
+
+    /// <summary>The total size in bytes of this member's proposals that are waiting for a result.</summary>
+    public long PendingBytes => proposals.Bytes;
+
+    /// <summary>The total size in bytes of the forwarded proposals that are waiting for space in the log.</summary>
+    public long DeferredBytes => backpressure.DeferredBytes;
+
+    /// <summary>The number of bytes of memory retained by the log.</summary>
+    public long LogMemoryBytes => raft.LogMemoryAfter(raft.LogStart);
+
+    /// <summary>
+    /// The number of leader changes observed, including the first election and any reelection of the same leader.
+    /// </summary>
+    public long LeaderChanges => leader.Changes;
 
     /// <summary>
     /// The number of ReadIndex requests that were retried because they were lost, delayed or sent to a former leader.
     /// </summary>
-    public long ReadIndexRetries { get; private set; }
+    public long ReadIndexRetries => reads.Retries;
+
+    /// <summary>The number of revocations that this member has proposed for expired leases.</summary>
+    public long LeasesExpired => duties.LeasesExpired;
+
+    public bool HasEffects =>
+        raft.HasReady
+        || backpressure.HasWork
+        || hasNewLeader
+        || removal.IsShutdownDue
+        || !replies.IsEmpty
+        || reads.HasWork
+        || hasUnpublishedView
+        || (rebuilder.CanApply && retention.NeedsFlush(state.Applied))
+        || !integrity.Outbox.IsEmpty
+        || HasEntriesToApply;
+
+    bool HasEntriesToApply => !committed.IsEmpty && rebuilder.CanApply;
+
+    /// <summary>The reason why proposals and linearizable reads are rejected, or None if they are served.</summary>
+    StoreError RequestError => removal.IsRemoved ? StoreError.Stopped : rebuilder.RequestError;
+
+    /// <summary>
+    /// Proposes a command, which must have a request ID. Exactly one reply is returned in
+    /// <see cref="Effects.Replies"/>. The reply contains a result or an error, and the error is Timeout if the outcome
+    /// is unknown.
+    /// </summary>
+    public void Propose(Command command) => Propose(command.RequestId, command.ToByteArray());
+
+    /// <summary>
+    /// Proposes a command that is already encoded, which lets the host encode commands on other threads.
+    /// </summary>
+    public void Propose(ulong requestId, ReadOnlyMemory<byte> command)
+    {
+        Invariant.Require(requestId != 0);
+        var rejection = State.WouldExceedMemoryLimit(command) ? StoreError.StateMemoryFull : CheckCanPropose();
+        if (rejection == StoreError.None)
+            proposals.Add(requestId, command);
+        else
+            replies.Add(new Reply(requestId, rejection, Result: null));
+    }
+
+    /// <summary>
+    /// Validates and proposes a membership change. The result is returned in <see cref="Effects.Replies"/>. Only the
+    /// leader can validate a change, so other members reply with NotLeader. If the change removes the leader, the
+    /// leader first transfers leadership and then also replies with NotLeader. A NotLeader reply guarantees that the
+    /// change was not proposed.
+    /// </summary>
+    public void ChangeMembership(ConfigChangeKind kind, MemberChange change)
+    {
+        Invariant.Require(change.RequestId != 0);
+        var rejection = CheckCanPropose();
+        if (rejection == StoreError.None && !IsLeader)
+            rejection = leader.IsKnown ? StoreError.NotLeader : StoreError.NoLeader;
+        if (rejection == StoreError.None)
+            proposals.Add(kind, change);
+        else
+            replies.Add(new Reply(change.RequestId, rejection, Result: null));
+    }
+
+    /// <summary>
+    /// Starts a linearizable read. The reply is returned in <see cref="Effects.Reads"/> once the state includes every
+    /// write that was acknowledged before this call, or when the read fails.
+    /// </summary>
+    public void Read(ulong readId)
+    {
+        var rejection = RequestError;
+        if (rejection == StoreError.None)
+            reads.Add(readId);
+        else
+            reads.Reject(readId, rejection);
+    }
+
+    /// <summary>
+    /// Starts a leadership transfer. The reply is returned in <see cref="Effects.Replies"/> when the target has become
+    /// the leader or the transfer has failed.
+    /// </summary>
+    public void TransferLeadership(ulong requestId, NodeId target) => transfer.Start(requestId, target);
+
+    /// <summary>
+    /// Renews a lease on the leader. Fails with LeaseNotFound if the lease does not exist, and with NotLeader if the
+    /// caller must contact the leader instead. The caller must have completed a <see cref="Read"/> in the same loop
+    /// iteration. Otherwise a stalled former leader could renew a lease that the new leader has already revoked.
+    /// </summary>
+    public LeaseRenewal RenewLease(LeaseId id) => duties.RenewLease(id);
+
+    /// <summary>Returns the remaining TTL of a lease. Only the leader can serve this request.</summary>
+    public LeaseRemaining TimeToLive(LeaseId id) => duties.TimeToLive(id);
+
+    public void Tick()
+    {
+        clock.Advance();
+        raft.Tick();
+        revisionTimes.Tick();
+        ObserveLeader();
+        proposals.Tick();
+        transfer.Tick();
+        reads.Tick();
+        backpressure.Resume();
+        duties.Tick();
+        integrity.Tick();
+        removal.Tick();
+    }
 
     /// <summary>
     /// Returns the reason why the message contradicts this member's state, or <c>null</c> if the message is plausible.
@@ -179,24 +286,20 @@ public sealed partial class Replica
         return
             message is Message.Heartbeat { Commit: var commit }
             && commit > raft.LastIndex
-            && now - firstLeaderTick > options.RequestTimeoutTicks
+            && clock.Now - leader.FirstSeenTick > clock.RequestTimeout
             ? $"commit index {commit} is greater than this member's last log index {raft.LastIndex}"
             : null;
     }
 
     public void Receive(Message message)
     {
-        lastMessageTicks[message.From] = now;
-        // A message that arrives in the same tick as a disconnect does not prove that the peer is reachable, because it
-        // may have been sent before the disconnect.
-        if (unreachablePeers.Count > 0 && unreachableTicks.GetValueOrDefault(message.From) < now)
-            unreachablePeers.Remove(message.From);
+        peers.OnMessage(message.From);
         // While a snapshot is being installed, a new leader may send a newer snapshot. Accepting it now would complete
         // the first installation with the second snapshot's metadata. Drop the message as if it were lost. The leader
         // then probes to find this member's log position.
-        if (message is Message.InstallSnapshot && restoring is not null)
+        if (message is Message.InstallSnapshot && state.IsRestoring)
             return;
-        if (!ApplyBackpressure(message) && !TryHandleIntegrityMessage(message))
+        if (!backpressure.TryHoldBack(message) && !integrity.TryHandle(message))
             raft.Step(message);
     }
 
@@ -206,13 +309,11 @@ public sealed partial class Replica
     /// Reports that a connection to the member is established. It is considered open until
     /// <see cref="ReportUnreachable"/> is called.
     /// </summary>
-    public void ReportConnected(NodeId id) => connectedTicks.TryAdd(id, now);
+    public void ReportConnected(NodeId id) => peers.OnConnected(id);
 
     public void ReportUnreachable(NodeId id)
     {
-        connectedTicks.Remove(id);
-        unreachableTicks[id] = now;
-        unreachablePeers.Add(id);
+        peers.OnDisconnected(id);
         raft.ReportUnreachable(id);
     }
 
@@ -222,22 +323,47 @@ public sealed partial class Replica
     public void ReportSnapshot(NodeId id, LogIndex index, bool delivered) => raft.ReportSnapshot(id, index, delivered);
 
     /// <summary>
+    /// Reports that a snapshot transfer has started. Only one transfer runs at a time. The caller must cancel a stalled
+    /// transfer and then call <see cref="ReportReceiveEnded"/>.
+    /// </summary>
+    public void ReportReceiveStarted() => rebuilder.OnReceiveStarted();
+
+    /// <summary>
+    /// Reports that a snapshot transfer has ended. After a successful transfer, call this method only when the snapshot
+    /// has been passed to the replica and the resulting <see cref="Effects"/> have been collected.
+    /// </summary>
+    public void ReportReceiveEnded() => rebuilder.OnReceiveEnded();
+
+    /// <summary>
+    /// Reports that the state could not be loaded, so the replica started with a placeholder state. The replica does
+    /// not apply entries or serve requests until a snapshot from another member is installed.
+    /// </summary>
+    public void ReportStateLost()
+    {
+        state.Halt();
+        rebuilder.Distrust();
+    }
+
+    /// <summary>
+    /// Raises the CORRUPT alarm for the diverged members that a content comparison has found. Pass
+    /// <see cref="NodeId.None"/> to raise the cluster-wide alarm. The alarms are retried, even across leader changes,
+    /// until they are in the Raft log.
+    /// </summary>
+    public void ReportDiverged(IReadOnlyList<NodeId> members) => integrity.ReportDiverged(members);
+
+    /// <summary>
     /// Reports that the host has restored the storage engine from the snapshot in <see cref="Effects.Restore"/>, and
     /// resumes from that state. The host may close the previous engine after this call.
     /// </summary>
-    public void Restored(StateMachine state)
+    public void Restored(StateMachine restored)
     {
-        Invariant.Require(restoring is not null && state.Applied == restoring.Index);
-        this.state.ReplaceWith(state);
-        this.state = state;
-        restoring = null;
-        MarkProposalsUndecidable();
-        RetryLocked();
-        raft.Applied(state.Applied);
-        retention.EngineFlushed(state.Applied);
-        LeaveIfRemoved();
-        publish = true;
-        OnRebuilt();
+        state.CompleteRestore(restored);
+        proposals.OnRestored();
+        raft.Applied(restored.Applied);
+        retention.EngineFlushed(restored.Applied);
+        removal.Observe(restored.View.Cluster);
+        hasUnpublishedView = true;
+        integrity.OnRestored();
     }
 
     /// <summary>
@@ -247,57 +373,70 @@ public sealed partial class Replica
     public void EngineFlushed(LogIndex index)
     {
         retention.EngineFlushed(index);
-        ResumeProposing();
+        backpressure.Resume();
     }
 
-    public bool HasEffects =>
-        raft.HasReady
-        || proposalsArrived
-        || leaderChanged
-        || leaving
-        || replies.Count > 0
-        || readReplies.Count > 0
-        || publish
-        || (CanApply && retention.NeedsFlush(state.Applied))
-        || integrityMessages.Count > 0
-        || stateRequesters.Count > 0
-        || (committed.Count > 0 && CanApply)
-        || (reads.NeedsRound && !leader.IsNone);
+    /// <summary>Calls <see cref="StateMachine.CompactBatch"/> unless the state is corrupt.</summary>
+    public bool CompactBatch(int maxRows, Revision? upTo = null)
+    {
+        try
+        {
+            return !state.IsCorrupt && State.CompactBatch(maxRows, upTo);
+        }
+        catch (EngineException e) when (e.IsCorruption)
+        {
+            return false;
+        }
+    }
 
     public Effects TakeEffects()
     {
         replay.Observe(raft);
-        ObserveLeadership();
-        if (committed.Count > 0 && CanApply)
+        ObserveLeader();
+        if (HasEntriesToApply)
             ApplyCommitted();
-        ProposeWithinLimit();
-        if (reads.NeedsRound && !leader.IsNone)
-            raft.ReadIndex(reads.NextContext(now));
+        backpressure.SubmitProposals();
+        reads.StartRound();
 
         var ready = raft.HasReady ? raft.TakeReady() : EmptyReady;
         Accept(ready);
         // Apply the committed entries immediately if doing so does not delay any disk write or message.
-        if (ready.Persist is null && ready.Messages.Count == 0 && committed.Count > 0 && CanApply)
+        if (ready.Persist is null && ready.Messages.Count == 0 && HasEntriesToApply)
             ApplyCommitted();
-        ObserveLeadership();
-        reads.Release(state.Applied, readReplies);
+        ObserveLeader();
+        reads.Release(state.Applied);
         var compactTo = retention.NextCompactionIndex();
         if (compactTo is { } upTo)
             raft.CompactLog(upTo);
         return CreateEffects(ready, compactTo);
     }
 
-    static readonly Ready EmptyReady = new();
+    StoreError CheckCanPropose()
+    {
+        var error = RequestError;
+        return error == StoreError.None && backpressure.IsOverloaded ? StoreError.TooManyRequests : error;
+    }
 
-    readonly Dictionary<NodeId, long> lastMessageTicks = [];
-    readonly Dictionary<NodeId, long> unreachableTicks = [];
-
-    /// <summary>The tick at which each open connection was established.</summary>
-    readonly Dictionary<NodeId, long> connectedTicks = [];
-
-    /// <summary>The members that have disconnected and have not sent a message since.</summary>
-    readonly HashSet<NodeId> unreachablePeers = [];
-    bool publish;
+    void ObserveLeader()
+    {
+        if (leader.Observe() is not { } change)
+            return;
+        if (change.EndedTerm is { } ended)
+            proposals.OnTermEnded(ended);
+        if (change.InvolvesSelf)
+        {
+            integrity.OnLeadershipChanged();
+            changes.OnLeadershipChanged();
+            duties.OnLeadershipChanged();
+        }
+        if (change.IsElection)
+        {
+            hasNewLeader = true;
+            proposals.Resume();
+            reads.OnLeaderElected();
+        }
+        transfer.OnLeaderChanged();
+    }
 
     void Accept(Ready ready)
     {
@@ -305,119 +444,84 @@ public sealed partial class Replica
             reads.Confirm(response);
         if (ready.Restore is { } snapshot)
         {
-            // The snapshot already includes all committed entries up to its index.
-            restoring = snapshot;
-            committed.RemoveAll(entry => entry.Index <= snapshot.Index);
+            state.BeginRestore(snapshot);
+            committed.DropThrough(snapshot.Index);
         }
-        if (committed.Count == 0)
-            committed = [.. ready.Committed];
-        else
-            committed.AddRange(ready.Committed);
+        committed.Append(ready.Committed);
     }
 
     Effects CreateEffects(Ready ready, LogIndex? compactTo)
     {
-        leaderChanged = false;
-        var effects = new Effects
+        var published = hasUnpublishedView ? state.View : null;
+        hasUnpublishedView = false;
+        hasNewLeader = false;
+        return new Effects
         {
             Persist = ready.Persist,
-            Send = integrityMessages.Count > 0 ? [.. ready.Messages, .. integrityMessages] : ready.Messages,
-            Replies = Drain(ref replies),
-            Reads = Drain(ref readReplies),
-            SnapshotsNeeded =
-                stateRequesters.Count > 0 ? [.. ready.SnapshotsNeeded.Union(stateRequesters)] : ready.SnapshotsNeeded,
-            Tokens = Drain(ref tokens),
-            Leases = Drain(ref leaseResponses),
+            Send = integrity.Outbox.TakeMessages(ready),
+            Replies = replies.Take(),
+            Reads = reads.TakeReplies(),
+            SnapshotsNeeded = integrity.Outbox.TakeSnapshotTargets(ready),
+            Tokens = tokens.Take(),
+            Leases = leaseResponses.Take(),
             Restore = ready.Restore,
-            Published = publish ? state.View : null,
+            Published = published,
             CompactLog = compactTo,
-            FlushEngine = CanApply && retention.TryRequestFlush(state.Applied),
-            Removed = leaving,
+            FlushEngine = rebuilder.CanApply && retention.TryRequestFlush(state.Applied),
+            Removed = removal.TakeShutdown(),
         };
-        leaving = false;
-        integrityMessages.Clear();
-        stateRequesters.Clear();
-        publish = false;
-        return effects;
-    }
-
-    static IReadOnlyList<T> Drain<T>(ref List<T> list)
-    {
-        if (list.Count == 0)
-            return Array.Empty<T>();
-        (var drained, list) = (list, []);
-        return drained;
     }
 
     void ApplyCommitted()
     {
-        var entries = TakeApplyBatch();
+        var entries = committed.TakeBatch();
         if (TryApply(entries) is not { } results)
             return;
-        RequeueUnapplied(entries);
+        committed.RequeueAfter(state.Applied, entries);
         var next = 0;
         foreach (var entry in entries)
         {
-            ApplyResult? result = next < results.Count && results[next].Index == entry.Index ? results[next++] : null;
+            var result = next < results.Count && results[next].Index == entry.Index ? results[next++] : null;
             if (entry.Kind == EntryKind.ConfigChange)
-                ApplyChange(entry, result);
+                ApplyConfigChange(entry, result);
             if (result is not null)
                 CompleteRequest(result);
         }
-        RetryLostProposals(entries[^1].Term);
-        RetryLocked();
+        proposals.OnApplied(entries[^1].Term);
         raft.Applied(entries[^1].Index);
-        publish = true;
-        if (IsLeader)
-            UpdateLeaseClock(results);
-        ProposeSlice();
-        UpdateIntegrityState();
+        hasUnpublishedView = true;
+        duties.OnApplied(results);
+        integrity.OnApplied();
     }
 
     /// <summary>
-    /// Removes the next batch of committed entries from the queue. The batch is small enough not to delay messages and
-    /// heartbeats for long; the remaining entries are applied in later calls.
+    /// Applies the entries, or returns <c>null</c> if applying an entry requires reading corrupt data. In that case the
+    /// entries remain queued until the state has been replaced.
     /// </summary>
-    List<Entry> TakeApplyBatch()
+    IReadOnlyList<ApplyResult>? TryApply(List<Entry> entries)
     {
-        var (count, bytes) = (0, 0L);
-        while (count < committed.Count && count < options.MaxApplyEntries && bytes < options.MaxApplyBytes)
-            bytes += committed[count++].SizeBytes;
-        var slice = committed;
-        committed = slice.Count == count ? [] : slice.GetRange(count, slice.Count - count);
-        slice.RemoveRange(count, slice.Count - count);
-        return slice;
-    }
-
-    /// <summary>Puts the entries that the state machine did not apply at the front of the queue again.</summary>
-    void RequeueUnapplied(List<Entry> slice)
-    {
-        if (slice[^1].Index <= state.Applied)
-            return;
-        var first = slice.FindIndex(entry => entry.Index > state.Applied);
-        committed.InsertRange(0, slice.GetRange(first, slice.Count - first));
-        slice.RemoveRange(first, slice.Count - first);
+        try
+        {
+            return State.Apply(entries, proposals.IsAwaited, options.MaxApplyChanges);
+        }
+        catch (EngineException e) when (e.IsCorruption)
+        {
+            committed.Requeue(entries);
+            rebuilder.Halt();
+            return null;
+        }
     }
 
     /// <summary>
     /// Applies a membership change to the Raft core. If the state machine rejected the change, every member skips it.
     /// For example, a change is rejected if it adds a member that already exists or was removed.
     /// </summary>
-    void ApplyChange(Entry entry, ApplyResult? result)
+    void ApplyConfigChange(Entry entry, ApplyResult? result)
     {
         if (result is { Error: not StoreError.None })
             return;
-        var change = ConfigChange.Decode(entry.Data);
-        raft.ApplyConfigChange(change);
-        LeaveIfRemoved();
-    }
-
-    void LeaveIfRemoved()
-    {
-        if (removed || !state.View.Cluster.Removed.Contains(self))
-            return;
-        removed = true;
-        leaveTick = now + RemovedElectionTimeouts * options.Raft.ElectionTimeoutTicks;
+        raft.ApplyConfigChange(ConfigChange.Decode(entry.Data));
+        removal.Observe(state.View.Cluster);
     }
 
     void CompleteRequest(ApplyResult result)
@@ -426,39 +530,16 @@ public sealed partial class Replica
             tokens.Add(token);
         if (result.Response is LeaseGrantResponse or LeaseRevokeResponse)
             leaseResponses.Add(result.Response);
-        if (result.RequestId != 0 && !KeepsWaiting(result) && pending.Remove(result.RequestId))
-            replies.Add(new(result.RequestId, result.Error, result));
+        proposals.Complete(result);
     }
 
-    void ObserveLeadership()
+    /// <summary>
+    /// Fails all waiting requests, because this member has stopped applying entries and cannot produce their results.
+    /// </summary>
+    void FailWaitingRequests()
     {
-        if (raft.Leader == leader && raft.CurrentTerm == term && raft.Role == role)
-            return;
-        var wasLeader = IsLeader;
-        var (previous, previousTerm) = (leader, term);
-        (leader, term, role) = (raft.Leader, raft.CurrentTerm, raft.Role);
-        if (term != previousTerm)
-            OrphanProposals(previousTerm);
-        if (IsLeader || wasLeader)
-            OnLeadershipChanged();
-        if (leader != previous || term != previousTerm)
-            OnLeaderChanged();
-        FinishTransfer();
-    }
-
-    void OnLeaderChanged()
-    {
-        if (leader.IsNone)
-            return;
-        LeaderChanges++;
-        leaderSinceTick = now;
-        firstLeaderTick ??= now;
-        leaderChanged = true;
-        if (proposals.Count > 0 || changes.Count > 0)
-            proposalsArrived = true;
-        // Retry pending reads immediately. etcd instead fails them with "leader changed". That error reaches users of
-        // Kubernetes versions before 1.25, whose API servers do not retry reads.
-        if (reads.Retry(now, immediately: true) is { } context)
-            raft.ReadIndex(context);
+        var error = rebuilder.RequestError;
+        reads.FailAll(error);
+        proposals.FailAll(error, rebuilder.IsUnrepairable ? StoreError.StateCorrupt : StoreError.Timeout);
     }
 }

@@ -62,7 +62,7 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
     }
 
     /// <summary>Completes the reads whose read index has been applied.</summary>
-    public void Release(LogIndex applied, List<ReadReply> replies)
+    public void Release(LogIndex applied, EffectBuffer<ReadReply> replies)
     {
         if (confirmed.Count == 0)
             return;
@@ -77,12 +77,12 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
         confirmed.RemoveRange(kept, confirmed.Count - kept);
     }
 
-    public void FailAll(StoreError error, List<ReadReply> replies) => Fail(long.MaxValue, _ => error, replies);
+    public void FailAll(StoreError error, EffectBuffer<ReadReply> replies) => Fail(long.MaxValue, _ => error, replies);
 
     /// <summary>
     /// Fails the reads that have timed out. A read fails with LeaderChanged if the leader changed while it was waiting.
     /// </summary>
-    public void Expire(long now, long leaderSinceTick, List<ReadReply> replies) =>
+    public void Expire(long now, long leaderSinceTick, EffectBuffer<ReadReply> replies) =>
         Fail(
             now - timeoutTicks,
             start => start < leaderSinceTick ? StoreError.LeaderChanged : StoreError.Timeout,
@@ -92,7 +92,7 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
     /// <summary>
     /// Fails the reads that started at or before the given tick, with an error that depends on each read's start tick.
     /// </summary>
-    void Fail(long lastStartTick, Func<long, StoreError> errorOf, List<ReadReply> replies)
+    void Fail(long lastStartTick, Func<long, StoreError> errorOf, EffectBuffer<ReadReply> replies)
     {
         foreach (var waiters in (ReadOnlySpan<List<Waiter>>)[inFlight, waiting, confirmed])
         {

@@ -24,9 +24,9 @@ sealed record Defect(string Name, string File, string Original, string Replaceme
         ),
         new(
             "retry-applies-twice",
-            "Store.State/Replicas/Replica.LostProposals.cs",
-            "orphaned.UnionWith(InFlight);",
-            "orphaned.UnionWith(InFlight); if (DEFECT) RetryLostProposals(ended.Next);"
+            "Store.State/Replicas/ProposalTracker.cs",
+            "=> lost.Orphan(ended, InFlight);",
+            "{ lost.Orphan(ended, InFlight); if (DEFECT) RetryLost(ended.Next); }"
         ),
         new(
             "early-lease-expiry",

@@ -212,12 +212,12 @@ public sealed class ReplicaTests
     public void A_read_that_times_out_across_a_leader_change_fails_with_LeaderChanged()
     {
         var reads = new WaitingReads(firstContext: 1, timeoutTicks: 70, retryTicks: 5);
-        var replies = new List<ReadReply>();
+        var replies = new EffectBuffer<ReadReply>();
         reads.Add(1, now: 10);
         reads.Add(2, now: 30);
         reads.NextContext(now: 30);
         reads.Expire(now: 100, leaderSinceTick: 20, replies);
-        Assert.Equal([new(1, StoreError.LeaderChanged), new(2, StoreError.Timeout)], replies);
+        Assert.Equal([new(1, StoreError.LeaderChanged), new(2, StoreError.Timeout)], replies.Take());
     }
 
     [Fact]

@@ -3,17 +3,18 @@ using Store.State.Commands;
 
 namespace Store.State.Replicas;
 
-/// <content>
-/// Drives the sliced command (see <see cref="SliceRunner"/>), and proposes the commands that found their keys locked
-/// again when it has finished. A locked command has no effect, so proposing it again cannot apply it twice.
-/// </content>
-public sealed partial class Replica
+/// <summary>
+/// Holds the requests that wait for a sliced command (see <see cref="SliceRunner"/>): the request of that command, and
+/// the requests that found their keys locked by it. A locked command has no effect, so proposing it again cannot apply
+/// it twice.
+/// </summary>
+sealed class LockedProposals(PendingProposals pending, TickClock clock, LocalState state)
 {
     /// <summary>
     /// The number of ticks for which a member delays its next large command after one of its own has finished. The
     /// requests that other members repeat need a round trip, and would otherwise always find their keys locked again.
     /// </summary>
-    const int YieldTicks = 2;
+    public const int YieldTicks = 2;
 
     /// <summary>The requests that wait for the sliced command to release their keys, oldest first.</summary>
     readonly List<ulong> locked = [];
@@ -24,35 +25,22 @@ public sealed partial class Replica
     /// </summary>
     readonly HashSet<ulong> sliced = [];
 
-    /// <summary>The index of the slice that this leader has in flight.</summary>
-    LogIndex slicingUntil;
-
     /// <summary>The tick until which this member's large commands stay in <see cref="locked"/>.</summary>
     long yieldUntil;
 
     /// <summary>The last applied index at the previous tick.</summary>
     LogIndex appliedAtTick;
 
-    /// <summary>
-    /// Proposes the next slice after the previous one has been applied, so that a client write waits behind at most
-    /// one.
-    /// </summary>
-    void ProposeSlice()
-    {
-        if (state.IsSlicing && state.Applied >= slicingUntil && ProposeAsLeader(new() { NextSlice = new() }))
-            slicingUntil = raft.LastIndex;
-    }
+    public IEnumerable<ulong> RequestIds => locked.Concat(sliced);
 
-    /// <summary>Returns whether the request of an applied entry has no result yet.</summary>
-    bool KeepsWaiting(ApplyResult result)
+    /// <summary>Returns whether the request of an applied entry has no result yet, and holds it if so.</summary>
+    public bool KeepsWaiting(ApplyResult result)
     {
         var id = result.RequestId;
         if (sliced.Contains(id))
-            yieldUntil = now + YieldTicks;
+            yieldUntil = clock.Now + YieldTicks;
         if (result.Error is not (StoreError.KeysLocked or StoreError.SlicesRemain) || !pending.Contains(id))
             return false;
-        orphaned.Remove(id);
-        undecidable.Remove(id);
         if (result.Error == StoreError.KeysLocked)
         {
             locked.Add(id);
@@ -60,38 +48,42 @@ public sealed partial class Replica
         }
         if (sliced.Add(id))
             sliced.RemoveWhere(earlier => !pending.Contains(earlier));
-        pending.Extend(id, now);
+        pending.Extend(id, clock.Now);
         return true;
     }
 
     /// <summary>Queues a new large command behind the locked requests, which it could otherwise overtake.</summary>
-    bool TryQueueBehindLocked(ulong requestId)
+    public bool TryQueueBehind(ulong requestId)
     {
-        if (locked.Count == 0 || state.IsSlicing || !MayBeSliced(requestId))
+        if (locked.Count == 0 || state.Machine.IsSlicing || !MayBeSliced(requestId))
             return false;
         locked.Add(requestId);
         return true;
     }
 
-    /// <summary>A locked request does not time out while the slices make progress.</summary>
-    void LockedTick()
+    /// <summary>Extends the timeouts of the locked requests as long as the slices make progress.</summary>
+    public void Tick()
     {
         locked.RemoveAll(id => !pending.Contains(id));
         if (state.Applied > appliedAtTick)
-            locked.ForEach(id => pending.Extend(id, now));
+        {
+            foreach (var id in locked)
+                pending.Extend(id, clock.Now);
+        }
         appliedAtTick = state.Applied;
-        RetryLocked();
     }
 
-    void RetryLocked()
+    /// <summary>
+    /// Removes and returns the requests that can be proposed again, or returns <c>null</c> if there are none.
+    /// </summary>
+    public List<ulong>? TakeUnlocked()
     {
-        if (locked.Count == 0 || state.IsSlicing)
-            return;
-        var delayed = locked.Where(pending.Contains).ToLookup(id => now < yieldUntil && MayBeSliced(id));
+        if (locked.Count == 0 || state.Machine.IsSlicing)
+            return null;
+        var mustYield = locked.Where(pending.Contains).ToLookup(id => clock.Now < yieldUntil && MayBeSliced(id));
         locked.Clear();
-        locked.AddRange(delayed[true]);
-        if (delayed.Contains(false))
-            ProposeAgain([.. delayed[false]]);
+        locked.AddRange(mustYield[true]);
+        return mustYield.Contains(false) ? [.. mustYield[false]] : null;
     }
 
     bool MayBeSliced(ulong requestId) => LoggedCommand.TryRead(pending.CommandOf(requestId)) is { SliceKeys: > 0 };

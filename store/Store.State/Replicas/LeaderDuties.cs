@@ -1,0 +1,146 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.State.Commands;
+using Store.State.Leases;
+
+namespace Store.State.Replicas;
+
+/// <summary>
+/// Schedules the work that only the leader does: it expires and checkpoints leases, compares the members' states,
+/// drives the sliced command (see <see cref="SliceRunner"/>), and records the cluster's version and the time.
+/// </summary>
+sealed class LeaderDuties
+{
+    const long CheckIntervalMilliseconds = 500;
+
+    readonly TickClock clock;
+    readonly LocalState state;
+    readonly LeaderTracker leader;
+    readonly MemberRemoval removal;
+    readonly LeaderProposer proposer;
+    readonly IntegrityMonitor integrity;
+    readonly RevisionTimeRecorder revisionTimes;
+    readonly LeaderLeases leases;
+    readonly LeaseExpiry expiry;
+    readonly ClusterMetadataUpdater metadata;
+    long nextCheckTick;
+
+    /// <summary>The index of the slice that this leader has in flight.</summary>
+    LogIndex lastSliceIndex;
+
+    public LeaderDuties(
+        ReplicaOptions options,
+        TickClock clock,
+        LocalState state,
+        LeaderTracker leader,
+        MemberRemoval removal,
+        LeaderProposer proposer,
+        IntegrityMonitor integrity,
+        RevisionTimeRecorder revisionTimes
+    )
+    {
+        this.clock = clock;
+        this.state = state;
+        this.leader = leader;
+        this.removal = removal;
+        this.proposer = proposer;
+        this.integrity = integrity;
+        this.revisionTimes = revisionTimes;
+        var leaseClock = new LeaseClock(options.TickMilliseconds);
+        leases = new LeaderLeases(leaseClock, clock, state, proposer);
+        expiry = new LeaseExpiry(leaseClock, clock, state, proposer);
+        metadata = new ClusterMetadataUpdater(options, clock, proposer);
+    }
+
+    /// <inheritdoc cref="Replica.LeasesExpired"/>
+    public long LeasesExpired => expiry.RevocationsProposed;
+
+    bool IsOnDuty => leader.IsSelf && !removal.IsRemoved;
+
+    bool CanServeLeases => IsOnDuty && leases.IsCaughtUp;
+
+    public LeaseRenewal RenewLease(LeaseId id) =>
+        CanServeLeases ? leases.Renew(id) : new LeaseRenewal(StoreError.NotLeader, TtlSeconds: 0);
+
+    public LeaseRemaining TimeToLive(LeaseId id) =>
+        CanServeLeases
+            ? leases.TimeToLive(id)
+            : new LeaseRemaining(StoreError.NotLeader, GrantedSeconds: 0, RemainingSeconds: 0);
+
+    /// <summary>Called when this member gains or loses leadership.</summary>
+    public void OnLeadershipChanged()
+    {
+        leases.Reset();
+        expiry.Reset();
+        lastSliceIndex = LogIndex.Zero;
+        if (!leader.IsSelf)
+            return;
+        leases.BeginLeadership();
+        // Record the current time before accepting client writes, because revisions that precede the first time record
+        // have no timestamp.
+        if (state.Machine.LatestTimedRevision is null)
+            revisionTimes.ProposeIfDue();
+        // The members may have been restarted with a larger quota. In that case, applying any command clears the
+        // NOSPACE alarm, so propose an empty command.
+        if (state.View.Cluster.IsFull)
+            proposer.TryPropose(new Command { LeaseCheckpoint = new LeaseCheckpointRequest() });
+    }
+
+    public void Tick()
+    {
+        if (!IsOnDuty)
+            return;
+        ProposeSlice();
+        if (leases.IsCaughtUp)
+            leases.LoadMore();
+        if (clock.Now >= nextCheckTick)
+            RunPeriodicChecks();
+    }
+
+    public void OnApplied(IReadOnlyList<ApplyResult> results)
+    {
+        if (leader.IsSelf)
+            UpdateLeases(results);
+        ProposeSlice();
+    }
+
+    void RunPeriodicChecks()
+    {
+        nextCheckTick = clock.After(CheckIntervalMilliseconds);
+        if (!integrity.RunLeaderChecks())
+        {
+            expiry.Pause();
+            return;
+        }
+        expiry.Start();
+        leases.ProposeCheckpoints();
+        metadata.ProposeChanges(state.View.Cluster);
+        revisionTimes.ProposeIfDue();
+    }
+
+    void UpdateLeases(IReadOnlyList<ApplyResult> results)
+    {
+        for (var i = 0; i < results.Count; i++)
+        {
+            leases.OnApplied(results[i]);
+            expiry.OnApplied(results[i]);
+        }
+        if (expiry.TryRequeueLocked())
+            nextCheckTick = clock.Now + LockedProposals.YieldTicks;
+        if (!removal.IsRemoved)
+            expiry.ProposeNextBatch();
+    }
+
+    /// <summary>
+    /// Proposes the next slice after the previous one has been applied, so that a client write waits behind at most
+    /// one.
+    /// </summary>
+    void ProposeSlice()
+    {
+        if (!state.Machine.IsSlicing || state.Applied < lastSliceIndex)
+            return;
+        if (proposer.TryPropose(new Command { NextSlice = new() }))
+            lastSliceIndex = proposer.LastIndex;
+    }
+}

@@ -1,0 +1,112 @@
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.Raft.Messages;
+using Store.State.Commands;
+using Store.State.Leases;
+using Store.State.StateMachines;
+
+namespace Store.State.Replicas;
+
+/// <summary>
+/// Revokes expired leases in batches. Each batch is proposed after the previous batch has been applied. The revocation
+/// rate therefore adapts to disk and network speed, and a client write waits behind at most one batch. As in etcd, each
+/// lease is revoked by a separate log entry and thus in a separate revision.
+/// </summary>
+sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, LeaderProposer proposer)
+{
+    /// <summary>
+    /// The maximum size of one revocation batch, counting each lease and each attached key as one. A full batch takes a
+    /// few milliseconds to apply. A larger lease ends its batch and is revoked in slices.
+    /// </summary>
+    const int MaxBatchCost = 1_000;
+
+    /// <summary>The leases whose revocation has been proposed but has not taken effect.</summary>
+    readonly HashSet<LeaseId> revoking = [];
+
+    /// <summary>Whether there may be expired leases whose revocation has not been proposed yet.</summary>
+    bool isRunning;
+
+    /// <summary>The index of the last entry in the in-flight batch.</summary>
+    LogIndex batchEnd;
+
+    /// <summary>Whether an entry of the leader, which may be a revocation, found its keys locked.</summary>
+    bool wasLocked;
+
+    public long RevocationsProposed { get; private set; }
+
+    /// <summary>
+    /// Returns the lease, or <c>null</c> if it does not exist or its keyspace does not serve leases. The caller then
+    /// removes it from the lease clock. It is tracked again when its keyspace resumes serving leases.
+    /// </summary>
+    public static LeaseInfo? FindExpirable(StateMachine machine, LeaseId id) =>
+        machine.FindLease(id) is { } lease && machine.HoldOf(lease) == StoreError.None ? lease : null;
+
+    public void Reset()
+    {
+        revoking.Clear();
+        isRunning = false;
+        batchEnd = LogIndex.Zero;
+    }
+
+    /// <summary>Starts a series of batches, which ends when no expired lease is left.</summary>
+    public void Start()
+    {
+        isRunning = true;
+        ProposeNextBatch();
+    }
+
+    public void Pause() => isRunning = false;
+
+    public void OnApplied(ApplyResult result)
+    {
+        wasLocked |= result is { Error: StoreError.KeysLocked, RequestId: 0 };
+        if (result.Revoked is { IsNone: false } revoked)
+            revoking.Remove(revoked);
+    }
+
+    /// <summary>
+    /// Schedules the locked revocations again if the sliced command has finished. Expiry then pauses until the next
+    /// call to <see cref="Start"/>.
+    /// </summary>
+    public bool TryRequeueLocked()
+    {
+        if (!wasLocked || state.Machine.IsSlicing)
+            return false;
+        foreach (var id in revoking)
+            leases.Requeue(id, clock.Now);
+        revoking.Clear();
+        wasLocked = false;
+        Pause();
+        return true;
+    }
+
+    public void ProposeNextBatch()
+    {
+        if (!isRunning || state.Applied < batchEnd || !proposer.CanPropose)
+            return;
+        var batch = TakeRevocations();
+        isRunning = batch.Count > 0 && proposer.TryPropose(batch);
+        if (!isRunning)
+            return;
+        RevocationsProposed += batch.Count;
+        batchEnd = proposer.LastIndex;
+    }
+
+    List<ProposedEntry> TakeRevocations()
+    {
+        List<ProposedEntry> batch = [];
+        for (var cost = 0; cost < MaxBatchCost && leases.TakeExpired(clock.Now, maxCount: 1) is [var id]; cost++)
+        {
+            if (FindExpirable(state.Machine, id) is not { } lease)
+            {
+                leases.Remove(id);
+                revoking.Remove(id);
+                continue;
+            }
+            revoking.Add(id);
+            batch.Add(proposer.Encode(new Command { LeaseRevoke = new() { ID = id.Value } }));
+            cost += lease.KeyCount;
+        }
+        return batch;
+    }
+}
