@@ -235,7 +235,7 @@ public sealed class StoreNode : IAsyncDisposable
         network.Reachable = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
         network.Received = Loop.Receive;
-        var requests = new PeerRpcHandler(Loop);
+        var requests = new PeerRpcHandler(Loop.PeerRpc, Fail);
         network.ServeChannel = (from, channel, input, output, closed) =>
             channel == PeerChannel.Snapshot
                 ? snapshotInbox.ReceiveAsync(from, input, output, closed)
@@ -250,10 +250,11 @@ public sealed class StoreNode : IAsyncDisposable
         // Subscribe first, so that this handler runs before the handlers that serve clients.
         Loop.Published += OnViewPublished;
         Loop.FlushEngine = flusher.Request;
-        Loop.DeletableUpTo = flusher.DeletableUpTo;
+        Loop.Compaction.DeletableUpTo = flusher.DeletableUpTo;
         // Log on the thread pool, because logging queries the engine for its size, which must not happen on the replica
         // thread.
-        Loop.Compacted = (revision, took) => _ = Task.Run(() => LogCompaction(revision, took), CancellationToken.None);
+        Loop.Compaction.Completed = (revision, took) =>
+            _ = Task.Run(() => LogCompaction(revision, took), CancellationToken.None);
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
         Loop.InstallSnapshot = accepted =>
         {

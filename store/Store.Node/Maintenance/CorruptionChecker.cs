@@ -26,7 +26,7 @@ sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeP
         while (await timer.WaitForNextTickAsync(stopping))
         {
             if (loop.IsLeader && isDue())
-                await loop.CompareContentAsync(stopping);
+                await loop.Content.CompareAsync(stopping);
         }
     }
 

@@ -15,6 +15,9 @@ namespace Store.Node.Replication;
 )]
 sealed class Leadership(Term term, NodeId leader)
 {
+    /// <summary>The time after which a request for the leader is retried if the period has not ended.</summary>
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
     readonly CancellationTokenSource ended = new();
 
     public Term Term => term;
@@ -52,5 +55,23 @@ sealed class Leadership(Term term, NodeId leader)
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
         await Task.Delay(timeout, time, linked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Runs an operation and cancels it when this period ends.</summary>
+    /// <returns>The result of the operation, or <c>false</c> if the period ended first.</returns>
+    public async Task<bool> RunUntilEndAsync(
+        Func<CancellationToken, Task<bool>> work,
+        CancellationToken cancellationToken
+    )
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
+        try
+        {
+            return await work(linked.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 }

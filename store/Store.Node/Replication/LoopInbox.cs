@@ -27,6 +27,10 @@ sealed class LoopInbox(int maxRequests, long maxRequestBytes)
     int waiting;
     bool readsDeferred;
     bool stopped;
+    volatile bool isStopping;
+
+    /// <summary>Whether the loop must exit after its current iteration.</summary>
+    public bool IsStopping => isStopping;
 
     /// <summary>Queues a proposal. Returns <c>false</c> if the queue is full or the loop has stopped.</summary>
     public bool TryPropose(ulong requestId, ReadOnlyMemory<byte> command, Proposal completion)
@@ -60,16 +64,18 @@ sealed class LoopInbox(int maxRequests, long maxRequestBytes)
         return read;
     }
 
-    public void Renew(PendingRenewal renewal)
+    public Task<PeerRpcResponse> Renew(LeaseId id)
     {
+        var completion = new TaskCompletionSource<PeerRpcResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
             if (stopped)
-                renewal.Completion.SetResult(new(StoreError.Stopped));
+                completion.SetResult(new PeerRpcResponse(StoreError.Stopped));
             else
-                filling.Renewals.Add(renewal);
+                filling.Renewals.Add(new PendingRenewal(id, completion));
         }
         Wake();
+        return completion.Task;
     }
 
     public void Receive(IReadOnlyList<Message> messages)
@@ -102,6 +108,27 @@ sealed class LoopInbox(int maxRequests, long maxRequestBytes)
         return true;
     }
 
+    /// <summary>Runs a query on the replica thread. Use this method only for infrequent queries.</summary>
+    public Task<T> QueryAsync<T>(Func<Replica, T> query)
+    {
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var posted = Post(replica =>
+        {
+            try
+            {
+                completion.SetResult(query(replica));
+            }
+            catch (Exception e)
+            {
+                completion.SetException(e);
+                throw;
+            }
+        });
+        if (!posted)
+            completion.SetException(new OperationCanceledException("the member has stopped"));
+        return completion.Task;
+    }
+
     /// <summary>
     /// Dequeues all pending work, or waits if no work is pending. The returned batch is valid until the next call.
     /// </summary>
@@ -126,6 +153,13 @@ sealed class LoopInbox(int maxRequests, long maxRequestBytes)
             waiting = 0;
             return Swap();
         }
+    }
+
+    /// <summary>Sets <see cref="IsStopping"/> and wakes the loop.</summary>
+    public void BeginStop()
+    {
+        isStopping = true;
+        Post(static _ => { });
     }
 
     /// <summary>Stops accepting work and returns the work that is still queued.</summary>

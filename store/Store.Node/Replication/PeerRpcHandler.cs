@@ -8,7 +8,7 @@ namespace Store.Node.Replication;
 /// <summary>
 /// Serves the requests of one peer connection concurrently, so that a slow request does not delay others.
 /// </summary>
-sealed class PeerRpcHandler(ReplicaLoop loop)
+sealed class PeerRpcHandler(PeerRpcRouter router, Action<Exception> failed)
 {
     /// <summary>
     /// The memory limit for the requests and responses of one connection. If the peer stops reading responses, the
@@ -71,7 +71,7 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
         {
             // Stop the member, because the exception is unexpected and the caller would otherwise never receive a
             // response.
-            loop.Failed(e);
+            failed(e);
         }
     }
 
@@ -86,7 +86,7 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
     async Task<FrameBuffer> RespondAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
         var (number, request) = PeerRpcRequest.Decode(payload);
-        var response = await loop.HandleAsync(request, cancellationToken);
+        var response = await router.HandleAsync(request, cancellationToken);
         var frame = new FrameBuffer();
         frame.BeginFrame(FrameType.Response);
         response.Write(frame, number);

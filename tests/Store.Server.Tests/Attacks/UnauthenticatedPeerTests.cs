@@ -86,7 +86,7 @@ public sealed class UnauthenticatedPeerTests
         await using var cluster = await NodeCluster.StartAsync(1);
         var (requests, responses) = (new Pipe(), new Pipe());
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var serving = new PeerRpcHandler(cluster[0].Loop).ServeAsync(
+        var serving = new PeerRpcHandler(cluster[0].Loop.PeerRpc, cluster[0].Loop.Failed).ServeAsync(
             requests.Reader,
             responses.Writer,
             cancellation.Token

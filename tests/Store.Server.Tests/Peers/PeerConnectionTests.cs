@@ -94,7 +94,7 @@ public sealed class PeerConnectionTests
         var (leader, _) = await cluster.RolesAsync();
         var (self, id) = (cluster[leader].Identity, cluster[leader].Identity.MemberId);
         var change = await cluster[leader]
-            .Loop.ChangeMembershipLocalAsync(
+            .Loop.Membership.ChangeLocallyAsync(
                 ConfigChangeKind.Update,
                 new()
                 {

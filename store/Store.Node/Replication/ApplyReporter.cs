@@ -1,0 +1,64 @@
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
+using Store.Protocol.Etcdserverpb;
+using Store.Raft;
+using Store.State.StateMachines;
+using Store.Telemetry.Logging;
+using Store.Telemetry.Throttling;
+
+namespace Store.Node.Replication;
+
+/// <summary>Reports applied batches in the metrics and the log. It runs on the replica thread.</summary>
+sealed class ApplyReporter(TimeSpan slowThreshold, TimeProvider time, ILogger logger)
+{
+    readonly TokenBucket slowLogLimiter = TokenBucket.ForLogLines(time);
+    LogIndex lastSkipped;
+
+    /// <summary>
+    /// Updates the lease metrics. As in etcd, every member counts grants and revocations, and expired leases count as
+    /// revoked.
+    /// </summary>
+    public static void CountLeases(IReadOnlyList<IMessage> responses)
+    {
+        for (var i = 0; i < responses.Count; i++)
+        {
+            if (responses[i] is LeaseGrantResponse granted)
+            {
+                ReplicationMetrics.LeasesGranted.Add();
+                ReplicationMetrics.LeaseTtlSeconds.Record(granted.TTL);
+            }
+            else
+            {
+                ReplicationMetrics.LeasesRevoked.Add();
+            }
+        }
+    }
+
+    /// <summary>Records how long it took to apply the state machine's last batch.</summary>
+    public void RecordDuration(StateMachine state, TimeSpan duration)
+    {
+        ApplyDurations.Record(state.LastApplied.Operations, duration.TotalSeconds);
+        if (duration <= slowThreshold)
+            return;
+        ReplicationMetrics.SlowApplies.Add();
+        if (!slowLogLimiter.TryAcquire(out var suppressed))
+            return;
+        ReplicationLog.ApplySlow(
+            logger,
+            GoDuration.Format(duration),
+            GoDuration.Format(slowThreshold),
+            "",
+            AppliedBatchFormatter.Format(state.LastApplied),
+            "",
+            suppressed
+        );
+    }
+
+    public void LogSkippedEntry(StateMachine state)
+    {
+        if (state.LastSkippedIndex <= lastSkipped)
+            return;
+        lastSkipped = state.LastSkippedIndex;
+        ReplicationLog.EntrySkipped(logger, lastSkipped.Value);
+    }
+}
