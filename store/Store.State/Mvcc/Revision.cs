@@ -14,6 +14,10 @@ public readonly record struct Revision(long Value) : IComparable<Revision>
 
     public Revision Next => new(Value + 1);
 
+    public static Revision Min(Revision a, Revision b) => a < b ? a : b;
+
+    public static Revision Max(Revision a, Revision b) => a > b ? a : b;
+
     public int CompareTo(Revision other) => Value.CompareTo(other.Value);
 
     public static bool operator <(Revision a, Revision b) => a.Value < b.Value;

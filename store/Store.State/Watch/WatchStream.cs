@@ -1,4 +1,3 @@
-using Store.Raft;
 using Store.State.Mvcc;
 
 namespace Store.State.Watch;
@@ -46,48 +45,20 @@ public sealed record WatchLimits
 /// Any matching change after revision 60 marks the stream again. That change is therefore delivered to all synced
 /// watchers, which now include the new watcher.
 /// </remarks>
-public sealed partial class WatchStream
+public sealed class WatchStream
 {
-    /// <summary>
-    /// The maximum number of pending progress requests. Further requests are merged into the most recent pending
-    /// request.
-    /// </summary>
-    const int MaxProgressRequests = 128;
-
-    static readonly Comparer<Watcher> StartOrder = Comparer<Watcher>.Create(
-        static (a, b) => (a.Next.Value, a.Id).CompareTo((b.Next.Value, b.Id))
-    );
-
     readonly WatchHub hub;
-    readonly WatchLimits limits;
-    readonly RangeIndex<WatcherGroup> groups = new();
-    readonly Dictionary<long, Watcher> watchers = new(1);
-    readonly List<Watcher> catchingUp = [];
-
-    /// <summary>The watchers that start at a future revision, ordered by start revision.</summary>
-    readonly SortedSet<Watcher> startInFuture = new(StartOrder);
-    readonly List<WatcherGroup> emptyGroups = [];
-    readonly List<Revision> progressRequests = new(0);
+    readonly WatcherSet watchers = new();
+    readonly WatchBatch batch;
+    readonly WatchCursors cursors;
+    readonly WatchProgress progress;
     readonly List<WatchReply> controlReplies = [];
-    long nextId;
+
+    /// <summary>The number of this stream's watchers that the hub's total includes.</summary>
     int countedWatchers;
+
+    /// <summary>The hub's number of rollbacks when the stream was last reset.</summary>
     int rollbacks;
-    bool progressDue;
-
-    /// <summary>
-    /// The highest revision reported for the stream as a whole. Later progress responses must not report a lower
-    /// revision.
-    /// </summary>
-    Revision reportedRevision;
-
-    /// <summary>The hub's published revision at the last <see cref="Advance"/>.</summary>
-    Revision position;
-
-    /// <summary>
-    /// The next revision to read for synced watchers. It is greater than <see cref="position"/> if they have no pending
-    /// events.
-    /// </summary>
-    Revision next;
 
     /// <summary>Creates a stream and registers it with the hub.</summary>
     /// <param name="wake">
@@ -97,7 +68,9 @@ public sealed partial class WatchStream
     public WatchStream(WatchHub hub, WatchLimits limits, Action wake)
     {
         this.hub = hub;
-        this.limits = limits;
+        batch = new WatchBatch(watchers, limits);
+        cursors = new WatchCursors(watchers, batch);
+        progress = new WatchProgress(watchers, cursors);
         Wake = wake;
         Reset();
         hub.Open(this);
@@ -120,7 +93,21 @@ public sealed partial class WatchStream
     public int WatcherCount => watchers.Count;
 
     /// <summary>The approximate memory used by the watchers, in bytes.</summary>
-    public long WatcherBytes { get; private set; }
+    public long WatcherBytes => watchers.Bytes;
+
+    /// <summary>The memory used by the events that the last <see cref="Pull"/> call returned, in bytes.</summary>
+    public long PulledBytes => batch.PulledBytes;
+
+    /// <summary>
+    /// The size in bytes of the batch that the last <see cref="Pull"/> call postponed for exceeding the size limit, or
+    /// zero if no batch was postponed.
+    /// </summary>
+    public long PostponedBytes => batch.PostponedBytes;
+
+    /// <summary>
+    /// Whether a single revision matches too many overlapping watchers to be delivered. The stream must then be closed.
+    /// </summary>
+    public bool IsOverloaded => batch.IsOverloaded;
 
     internal void Mark(Revision revision)
     {
@@ -136,16 +123,11 @@ public sealed partial class WatchStream
     /// </summary>
     public void Create(WatchSpec spec)
     {
-        var rejection =
-            spec.Start < 0 ? WatchRejection.NegativeStart
-            : spec.Denied != StoreError.None ? WatchRejection.Denied
-            : spec.Range.IsEmpty ? WatchRejection.EmptyRange
-            : spec.RequestedId != 0 && watchers.ContainsKey(spec.RequestedId) ? WatchRejection.DuplicateId
-            : WatchRejection.None;
+        var rejection = Validate(spec);
         if (rejection != WatchRejection.None)
         {
             QueueControlReply(
-                new(WatchReplyKind.Rejected, WatchReply.NoWatcher, hub.Published)
+                new WatchReply(WatchReplyKind.Rejected, WatchReply.NoWatcher, hub.Published)
                 {
                     Rejection = rejection,
                     Denied = spec.Denied,
@@ -154,21 +136,12 @@ public sealed partial class WatchStream
             return;
         }
 
-        var id = spec.RequestedId != 0 ? spec.RequestedId : NextFreeId();
-        var start = spec.Start == 0 ? hub.Published.Next : new Revision(spec.Start);
-        var watcher = new Watcher(id, spec, JoinGroup(spec.Range), start) { CatchingUp = start <= hub.Published };
-        watcher.Group.Watchers.Add(watcher);
-        watchers.Add(id, watcher);
-        WatcherBytes += watcher.Bytes;
+        if (!watchers.HasGroup(spec.Range))
+            hub.Subscribe(this, spec.Range);
+        var watcher = watchers.Add(spec, hub.Published);
         if (watcher.CatchingUp)
-        {
-            catchingUp.Add(watcher);
-            watcher.Group.CatchingUp++;
-            maySkip = true;
-        }
-        if (spec.Start > hub.Published.Value)
-            startInFuture.Add(watcher);
-        QueueControlReply(new(WatchReplyKind.Created, id, hub.Published));
+            cursors.OnHistoricalWatcherAdded();
+        QueueControlReply(new WatchReply(WatchReplyKind.Created, watcher.Id, hub.Published));
     }
 
     /// <summary>
@@ -177,11 +150,16 @@ public sealed partial class WatchStream
     /// </summary>
     public void Cancel(long id)
     {
-        if (!watchers.TryGetValue(id, out var watcher))
+        if (watchers.Find(id) is not { } watcher)
             return;
-        Drop(watcher);
-        QueueControlReply(new(WatchReplyKind.Canceled, id, hub.Published));
+        watchers.Remove(watcher);
+        QueueControlReply(new WatchReply(WatchReplyKind.Canceled, id, hub.Published));
     }
+
+    /// <summary>
+    /// Cancels all watchers with a compaction error, so that their clients list again. Requires the hub's lock.
+    /// </summary>
+    public void CancelAll(Revision compacted) => CancelAll(_ => compacted);
 
     /// <summary>
     /// Requests a progress response. The response is sent once all watchers have received their events up to the
@@ -190,47 +168,72 @@ public sealed partial class WatchStream
     /// </summary>
     public void RequestProgress()
     {
-        if (watchers.Count == 0)
-            return;
-        if (progressRequests.Count == MaxProgressRequests)
-            progressRequests[^1] = hub.Published;
-        else
-            progressRequests.Add(hub.Published);
+        if (watchers.Count > 0)
+            progress.Request(hub.Published);
     }
 
     /// <summary>
     /// Signals that the progress notification interval has elapsed. The next <see cref="Pull"/> call notifies each
     /// watcher that has enabled progress notifications and has received no event during the interval.
     /// </summary>
-    public void TickProgress() => progressDue = true;
+    public void TickProgress() => progress.ScheduleNotification();
 
     /// <summary>Advances the stream to the hub's latest published revision. Requires the hub's lock.</summary>
     public void Advance()
     {
         if (rollbacks != hub.Rollbacks)
             CancelAllAfterRollback();
-        foreach (var group in emptyGroups)
-        {
-            if (group.Watchers.Count > 0 || groups.Find(group.Range) != group)
-                continue;
-            groups.Remove(group.Range);
-            hub.Unsubscribe(this, group.Range);
-        }
-        emptyGroups.Clear();
+        watchers.RemoveEmptyGroups(hub, this);
         hub.WatcherCount += watchers.Count - countedWatchers;
         countedWatchers = watchers.Count;
 
-        var wasSynced = next > position;
-        position = hub.Published;
-        if (wasSynced)
-            (next, maySkip) = (Marked == Revision.None ? position.Next : Marked, true);
+        cursors.Advance(hub.Published, firstChange: Marked);
         Marked = Revision.None;
 
-        var delivered = DeliveredRevision();
-        while (startInFuture.Min is { } first && first.Next <= delivered)
-            startInFuture.Remove(first);
-        if (progressRequests.Count > 0 && startInFuture.Max is { } last)
-            hub.WakeAt(this, last.Next);
+        watchers.MarkStarted(cursors.DeliveredRevision());
+        if (progress.HasRequests && watchers.LatestFutureStart is { } start)
+            hub.WakeAt(this, start);
+    }
+
+    /// <summary>
+    /// Returns whether the next <see cref="Pull"/> reads from disk, in which case its events are not shared with other
+    /// streams.
+    /// </summary>
+    public bool ReadsDisk(IEventHistory history) => cursors.ReadsDisk(history);
+
+    /// <summary>
+    /// Moves the cursors that would read from disk to the first revision that changed their ranges. A watcher of a
+    /// quiet range thus catches up without reading the events of all other ranges.
+    /// </summary>
+    public void SkipUnchanged(IEventHistory history) => cursors.SkipUnchanged(history);
+
+    /// <summary>
+    /// Appends the next responses to send, in order. Returns <c>true</c> if more responses are available and the caller
+    /// should call again. Returns <c>false</c> if the stream is idle until the next <see cref="Wake"/>.
+    /// </summary>
+    /// <param name="history">
+    /// The event history, which must be at least as recent as the last call to <see cref="Advance"/>.
+    /// </param>
+    /// <param name="maxBytes">
+    /// The size limit for one batch. A batch is postponed to a later call if it exceeds the limit or if one of its
+    /// events exceeds half of the limit. This way, a stream retains no events while it waits for memory.
+    /// </param>
+    public bool Pull(IEventHistory history, List<WatchReply> replies, long maxBytes = long.MaxValue)
+    {
+        PullControlReplies(replies);
+        cursors.BeginPull(history, maxBytes);
+        cursors.PullSynced(history, replies);
+        if (cursors.PullCatchingUp(history, replies))
+            progress.OnReported(cursors.Position);
+        progress.Pull(replies);
+        return cursors.HasMore;
+    }
+
+    /// <summary>Appends the responses to create and cancel requests, without reading any events.</summary>
+    public void PullControlReplies(List<WatchReply> replies)
+    {
+        replies.AddRange(controlReplies);
+        controlReplies.Clear();
     }
 
     /// <summary>
@@ -238,10 +241,17 @@ public sealed partial class WatchStream
     /// </summary>
     public void Close()
     {
-        DropAll();
+        watchers.Clear();
         Advance();
         hub.Close(this);
     }
+
+    WatchRejection Validate(WatchSpec spec) =>
+        spec.Start < 0 ? WatchRejection.NegativeStart
+        : spec.Denied != StoreError.None ? WatchRejection.Denied
+        : spec.Range.IsEmpty ? WatchRejection.EmptyRange
+        : spec.RequestedId != 0 && watchers.Find(spec.RequestedId) is not null ? WatchRejection.DuplicateId
+        : WatchRejection.None;
 
     /// <summary>
     /// Cancels all watchers after a rebuild has installed a state with a lower revision. The watchers may have received
@@ -249,86 +259,34 @@ public sealed partial class WatchStream
     /// the reported compact_revision is never below the watcher's position, so a client that resumes from that revision
     /// does not receive an event twice.
     /// </summary>
-    void CancelAllAfterRollback() => CancelAll(watcher => Max(watcher.Next, position.Next));
-
-    /// <summary>
-    /// Cancels all watchers with a compaction error, so that their clients list again. Requires the hub's lock.
-    /// </summary>
-    public void CancelAll(Revision compacted) => CancelAll(_ => compacted);
+    void CancelAllAfterRollback() => CancelAll(watcher => Revision.Max(watcher.Next, cursors.Position.Next));
 
     void CancelAll(Func<Watcher, Revision> compacted)
     {
-        foreach (var watcher in watchers.Values)
+        foreach (var watcher in watchers.All)
+        {
             controlReplies.Add(
-                new(WatchReplyKind.Compacted, watcher.Id, hub.Published) { CompactRevision = compacted(watcher) }
+                new WatchReply(WatchReplyKind.Compacted, watcher.Id, hub.Published)
+                {
+                    CompactRevision = compacted(watcher),
+                }
             );
-        DropAll();
-        progressRequests.Clear();
+        }
+        watchers.Clear();
         Reset();
     }
 
     void Reset()
     {
         rollbacks = hub.Rollbacks;
-        position = reportedRevision = hub.Published;
-        next = position.Next;
+        cursors.Reset(hub.Published);
+        progress.Reset(hub.Published);
         Marked = Revision.None;
     }
 
     void QueueControlReply(WatchReply response)
     {
         controlReplies.Add(response);
-        reportedRevision = Max(reportedRevision, response.Revision);
-    }
-
-    WatcherGroup JoinGroup(WatchRange range)
-    {
-        if (groups.Find(range) is { } known)
-            return known;
-        var group = new WatcherGroup(range);
-        groups.Add(range, group);
-        hub.Subscribe(this, range);
-        return group;
-    }
-
-    long NextFreeId()
-    {
-        while (watchers.ContainsKey(nextId))
-            nextId++;
-        return nextId++;
-    }
-
-    /// <summary>
-    /// Removes all watchers in bulk. Removing them one at a time would take an hour for a million watchers on the same
-    /// range.
-    /// </summary>
-    void DropAll()
-    {
-        foreach (var group in watchers.Values.Select(watcher => watcher.Group).Distinct())
-        {
-            group.Watchers.Clear();
-            emptyGroups.Add(group);
-        }
-        watchers.Clear();
-        catchingUp.Clear();
-        startInFuture.Clear();
-        WatcherBytes = 0;
-    }
-
-    /// <summary>
-    /// Removes the watcher from this stream. The hub is updated by the next call to <see cref="Advance"/>.
-    /// </summary>
-    void Drop(Watcher watcher)
-    {
-        Invariant.Require(watchers.Remove(watcher.Id) && watcher.Group.Watchers.Remove(watcher));
-        WatcherBytes -= watcher.Bytes;
-        startInFuture.Remove(watcher);
-        if (watcher.CatchingUp)
-        {
-            catchingUp.Remove(watcher);
-            watcher.Group.CatchingUp--;
-        }
-        if (watcher.Group.Watchers.Count == 0)
-            emptyGroups.Add(watcher.Group);
+        progress.OnReported(response.Revision);
     }
 }

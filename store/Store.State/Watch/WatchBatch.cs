@@ -1,0 +1,187 @@
+using Store.State.Mvcc;
+
+namespace Store.State.Watch;
+
+/// <summary>
+/// Matches a batch of changes against the watchers of one stream and builds the responses, within the stream's memory
+/// limits. A batch serves either the synced watchers or the watchers that are catching up, so one pull has up to two.
+/// </summary>
+sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
+{
+    /// <summary>
+    /// The maximum total size, in bytes, of the previous values that are kept in memory until their events are
+    /// serialized. Values beyond this limit are reloaded during serialization.
+    /// </summary>
+    const int MaxPreviousBytes = 1 << 20;
+
+    /// <summary>The memory used by one event in a watcher group's list, in bytes.</summary>
+    const int BytesPerMatch = 48;
+
+    /// <summary>The groups that watch the key of the current change.</summary>
+    readonly List<WatcherGroup> matched = [];
+
+    /// <summary>The groups that have events in the current batch.</summary>
+    readonly List<WatcherGroup> touched = [];
+
+    long maxPullBytes;
+
+    /// <summary>The size of the groups' event lists in the current pull, in bytes.</summary>
+    long matchBytes;
+
+    /// <summary>The size of the previous values that the current pull has read from the engine, in bytes.</summary>
+    long loadedBytes;
+
+    /// <inheritdoc cref="WatchStream.PulledBytes"/>
+    public long PulledBytes { get; private set; }
+
+    /// <inheritdoc cref="WatchStream.PostponedBytes"/>
+    public long PostponedBytes { get; private set; }
+
+    /// <inheritdoc cref="WatchStream.IsOverloaded"/>
+    public bool IsOverloaded => matchBytes > limits.MaxMatchBytes;
+
+    public int MaxRevisions => limits.MaxBatchRevisions;
+
+    public void BeginPull(long maxBytes)
+    {
+        maxPullBytes = maxBytes;
+        matchBytes = 0;
+        loadedBytes = 0;
+        PulledBytes = 0;
+        PostponedBytes = 0;
+    }
+
+    /// <summary>
+    /// Collects the events of whole revisions until the changes end or a limit is reached. Call <see cref="Emit"/>
+    /// next, unless the batch is postponed.
+    /// </summary>
+    public CollectedBatch Collect(IEnumerable<RevisionEvents> changes, IEventHistory history, bool forCatchingUp)
+    {
+        var eventBytes = 0L;
+        var largestEvent = 0L;
+        var scanned = 0;
+        var matchBytesBefore = matchBytes;
+        Revision? stoppedAfter = null;
+        foreach (var change in changes)
+        {
+            for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
+            {
+                var size = Add(change.Events[i], history, forCatchingUp);
+                eventBytes += size;
+                largestEvent = Math.Max(largestEvent, size);
+            }
+            scanned += change.Events.Count;
+            if (ReachesLimit(eventBytes, scanned))
+            {
+                stoppedAfter = change.Revision;
+                break;
+            }
+        }
+
+        var bytes = eventBytes + matchBytes - matchBytesBefore;
+        var isPostponed = bytes > maxPullBytes || largestEvent > maxPullBytes / 2 || IsOverloaded;
+        if (isPostponed)
+            Discard(bytes);
+        else
+            PulledBytes += bytes;
+        return new CollectedBatch(stoppedAfter, IsFull: eventBytes >= limits.MaxBatchBytes, isPostponed);
+    }
+
+    /// <summary>Appends one response for each watcher that accepts any of the collected events.</summary>
+    /// <param name="position">The stream's current revision.</param>
+    public void Emit(bool forCatchingUp, Revision position, List<WatchReply> replies)
+    {
+        foreach (var group in touched)
+        {
+            var found = group.Found!;
+            group.Found = null;
+            foreach (var watcher in group.Watchers)
+            {
+                if (watcher.CatchingUp == forCatchingUp)
+                    EmitTo(watcher, found, position, replies);
+            }
+        }
+        touched.Clear();
+    }
+
+    static void EmitTo(Watcher watcher, List<WatchEvent> found, Revision position, List<WatchReply> replies)
+    {
+        var acceptsAll = watcher.Filter == WatchFilter.None && watcher.Next <= found[0].Stored.Id.Main;
+        var accepted = acceptsAll ? found : AcceptedBy(watcher, found);
+        if (accepted.Count == 0)
+            return;
+        watcher.Quiet = false;
+        // As in etcd, the header revision is the event's revision for a synced watcher and the current revision for a
+        // watcher that is catching up. In both cases, the header revision never decreases.
+        var revision = watcher.CatchingUp ? position : accepted[^1].Stored.Id.Main;
+        replies.Add(
+            new WatchReply(WatchReplyKind.Events, watcher.Id, revision)
+            {
+                Events = accepted,
+                WithPrevious = watcher.PrevKv,
+                MayFragment = watcher.Fragment,
+            }
+        );
+    }
+
+    static List<WatchEvent> AcceptedBy(Watcher watcher, List<WatchEvent> found) =>
+        found.FindAll(change => watcher.Accepts(change.Stored));
+
+    bool ReachesLimit(long eventBytes, int scanned) =>
+        eventBytes >= limits.MaxBatchBytes
+        || scanned >= limits.MaxBatchChanges
+        || matchBytes >= limits.MaxMatchBytes / 8;
+
+    void Discard(long bytes)
+    {
+        foreach (var group in touched)
+            group.Found = null;
+        touched.Clear();
+        PostponedBytes = Math.Max(PostponedBytes, bytes);
+    }
+
+    /// <summary>
+    /// Adds the change to the watcher groups that watch its key. Returns the number of bytes added to the batch.
+    /// </summary>
+    long Add(StoredEvent stored, IEventHistory history, bool forCatchingUp)
+    {
+        matched.Clear();
+        watchers.Match(stored.Key.Span, matched);
+        WatchEvent? change = null;
+        foreach (var group in matched)
+        {
+            if (!group.Has(forCatchingUp))
+                continue;
+            if (group.Found is null)
+            {
+                group.Found = [];
+                touched.Add(group);
+            }
+            change ??= WithPrevious(stored, history, forCatchingUp);
+            group.Found.Add(change.Value);
+            matchBytes += BytesPerMatch;
+        }
+        return change is { } added ? stored.KeyValue.Length + (stored.Previous?.Length ?? added.PreviousBytes) : 0;
+    }
+
+    /// <summary>
+    /// Attaches the previous value to an event. A watcher that is catching up receives no previous value for a
+    /// compacted revision, even if the value is still in memory.
+    /// </summary>
+    WatchEvent WithPrevious(StoredEvent stored, IEventHistory history, bool forCatchingUp)
+    {
+        if (stored.IsCreate || (forCatchingUp && stored.Id.Main <= history.CompactedIn(stored.Key.Span, [])))
+            return new WatchEvent(stored, null);
+        if (stored.Previous is not null || !matched.Exists(static group => group.Watchers.Exists(w => w.PrevKv)))
+            return new WatchEvent(stored, stored.Previous);
+        var change = new WatchEvent(stored, history.Previous(stored));
+        // A single revision can delete every key, so its previous values can be as large as the entire store.
+        loadedBytes += change.PreviousBytes;
+        return loadedBytes > Math.Min(MaxPreviousBytes, maxPullBytes / 2) ? change.WithoutPrevious(history) : change;
+    }
+}
+
+/// <param name="StoppedAfter">The revision at which a limit was reached, or <c>null</c> if none was.</param>
+/// <param name="IsFull">Whether the matching events reached the size limit of a batch.</param>
+/// <param name="IsPostponed">Whether the batch was discarded for lack of memory, and must be read again.</param>
+readonly record struct CollectedBatch(Revision? StoppedAfter, bool IsFull, bool IsPostponed);
