@@ -33,7 +33,7 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
     {
         if (data.Identity is not { } owner || options.ForceNewCluster)
             throw Unrecoverable(options, failure, "this member cannot be rebuilt automatically");
-        var part = data.FindCorruptPart(StateMachine.ReadSnapshotMetadata);
+        var part = data.Quarantine.FindCorruptPart(StateMachine.ReadSnapshotMetadata);
         if (quarantined.Contains(part))
             throw Unrecoverable(options, failure, "the replacement data is also corrupt, so check the disk");
         var urls = SourceUrls(data, part);
@@ -50,9 +50,9 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
                     + $" restart this member"
             );
         if (part == CorruptPart.Log)
-            data.QuarantineLog(StateMachine.ReadSnapshotMetadata, StorageOptions.Wal(options, logger));
+            data.Quarantine.MoveLog(StateMachine.ReadSnapshotMetadata, StorageOptions.Wal(options, logger));
         else
-            data.QuarantineState();
+            data.Quarantine.MoveState();
         quarantined.Add(part);
         BootstrapLog.Quarantined(logger, name);
     }

@@ -52,7 +52,7 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
 
     async Task DeleteQuarantineAsync(CancellationToken stopping)
     {
-        if (!data.HasQuarantine)
+        if (!data.Quarantine.Exists)
             return;
         // A successful linearizable read proves that the state contains all committed entries.
         while (
@@ -61,7 +61,7 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
             || await loop.ReadIndexAsync(stopping).AsTask().WaitAsync(stopping) != StoreError.None
         )
             await Task.Delay(PollInterval, time, stopping);
-        Try(data.DeleteQuarantine);
+        Try(data.Quarantine.Delete);
         MaintenanceLog.RebuiltAfterStartup(logger);
     }
 

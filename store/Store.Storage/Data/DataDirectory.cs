@@ -3,6 +3,7 @@ using Store.Protocol;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.State.Engine;
+using Store.State.Membership;
 using Store.Storage.Engine;
 using Store.Storage.Files;
 using Store.Storage.Snapshots;
@@ -14,6 +15,8 @@ namespace Store.Storage.Data;
 public readonly record struct DataOwner(ulong ClusterId, NodeId Member)
 {
     public override string ToString() => $"member {Member} of cluster {ClusterId:x}";
+
+    internal WalIdentity ToWalIdentity() => new(ClusterId, Member.Value);
 }
 
 /// <summary>The opened WAL and state engine.</summary>
@@ -50,9 +53,8 @@ public sealed record OpenedStorage(
 /// 4. <see cref="BootRule.Decide"/> compares the WAL with the state, and the caller persists any repair that it
 ///    returns.
 /// </summary>
-public sealed partial class DataDirectory : IDisposable
+public sealed class DataDirectory : IDisposable
 {
-    const ulong Format = 1;
     const string EtcdSnapshots = "snap";
     static readonly string[] MemberFiles =
     [
@@ -65,17 +67,20 @@ public sealed partial class DataDirectory : IDisposable
         "wal",
         "state",
         DiskReserve.Name,
-        QuarantineName,
+        Quarantine.DirectoryName,
     ];
 
     readonly SafeFileHandle lockHandle;
+    readonly MemberPaths paths;
+    readonly IdentityFiles identityFiles;
     readonly List<string> notices = [];
     StateDirectories? directories;
 
     DataDirectory(string path, string? walDirectory, SafeFileHandle lockHandle)
     {
         Path = path;
-        WalDirectory = walDirectory is null ? DefaultWalDirectory : System.IO.Path.GetFullPath(walDirectory);
+        paths = PathsOf(path, walDirectory is null ? null : System.IO.Path.GetFullPath(walDirectory));
+        identityFiles = new IdentityFiles(paths);
         this.lockHandle = lockHandle;
     }
 
@@ -89,24 +94,25 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>
     /// The owner of the directory, or <c>null</c> for a new directory until <see cref="Initialize"/> is called.
     /// </summary>
-    public DataOwner? Identity { get; private set; }
+    public DataOwner? Identity => identityFiles.Owner;
+
+    /// <summary>The saved peers, or <c>null</c> if the file is missing or corrupt.</summary>
+    public PeersFile? Peers => identityFiles.Peers;
+
+    public Quarantine Quarantine => new(paths, Identity, Reserves[^1]);
 
     /// <summary>
     /// One-line warnings for the administrator about problems that do not prevent the member from starting.
     /// </summary>
     public IReadOnlyList<string> Notices => notices;
 
-    string Member => MemberDirectoryOf(Path);
-
-    string IdentityFile => System.IO.Path.Combine(Member, "identity");
-
-    string WalDirectory { get; }
-
-    string DefaultWalDirectory => System.IO.Path.Combine(Member, "wal");
-
-    string StateDirectory => System.IO.Path.Combine(Member, "state");
-
     internal static string MemberDirectoryOf(string path) => System.IO.Path.Combine(path, "member");
+
+    /// <inheritdoc cref="IdentityFiles.ReadOwner"/>
+    internal static DataOwner? ReadIdentity(string path, string? walDirectory = null) =>
+        IdentityFiles.ReadOwner(PathsOf(path, walDirectory));
+
+    static MemberPaths PathsOf(string path, string? walDirectory) => new(MemberDirectoryOf(path), walDirectory);
 
     /// <summary>Creates the directory if needed, locks it and reads its owner.</summary>
     /// <param name="walDirectory">A separate WAL directory, or <c>null</c> to use member/wal.</param>
@@ -132,6 +138,19 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>
+    /// Records the identity of a new member, which also marks the member's WAL as valid. Called once, after the initial
+    /// configuration has been written to the WAL.
+    /// </summary>
+    public void Initialize(DataOwner identity) => identityFiles.Initialize(identity);
+
+    /// <summary>Saves the member list unless the saved list is the same or newer.</summary>
+    /// <param name="applied">
+    /// The applied index of the state from which the members were read, or zero if they come from flags.
+    /// </param>
+    public void SavePeers(LogIndex applied, IEnumerable<ClusterMember> members) =>
+        identityFiles.SavePeers(applied, members);
+
     internal static bool ContainsEtcdData(string path) =>
         Directory.Exists(System.IO.Path.Combine(MemberDirectoryOf(path), EtcdSnapshots));
 
@@ -141,14 +160,14 @@ public sealed partial class DataDirectory : IDisposable
     /// </summary>
     void FenceEtcd()
     {
-        var file = System.IO.Path.Combine(Member, EtcdSnapshots);
+        var file = System.IO.Path.Combine(paths.Member, EtcdSnapshots);
         if (Disk.Exists(file))
             return;
         const string explanation =
             "This data directory belongs to StoreCluster. Do not delete this file: it prevents etcd from starting"
             + " here.\n";
         Disk.Try(file, "cannot be written", () => File.WriteAllText(file, explanation));
-        Disk.SyncDirectory(Member);
+        Disk.SyncDirectory(paths.Member);
     }
 
     internal static void RequireStoreLayout(string path)
@@ -233,19 +252,12 @@ public sealed partial class DataDirectory : IDisposable
 
     void OpenReserves()
     {
-        Reserves = Volume.ForPath(WalDirectory).IsSameAs(Volume.ForPath(Member))
-            ? [new(Member)]
-            : [new(Member), new(WalDirectory)];
+        Reserves = Volume.ForPath(paths.Wal).IsSameAs(Volume.ForPath(paths.Member))
+            ? [new(paths.Member)]
+            : [new(paths.Member), new(paths.Wal)];
         foreach (var reserve in Reserves)
             reserve.EnsureFreeSpace(DiskReserve.StartupBytes);
     }
-
-    WalOptions ForThisDirectory(WalOptions options, DataOwner owner) =>
-        options with
-        {
-            Identity = new(owner.ClusterId, owner.Member.Value),
-            Reserve = Reserves[^1],
-        };
 
     void Inspect()
     {
@@ -255,8 +267,7 @@ public sealed partial class DataDirectory : IDisposable
                 $"{Path}: the directory is accessible to other users (mode {Convert.ToString((int)mode, 8)}); mode 0700"
                     + $" is recommended"
             );
-        Identity = ReadIdentity(Path, WalDirectory);
-        Peers = PeersFile.TryRead(Member);
+        identityFiles.Load();
     }
 
     /// <summary>
@@ -275,7 +286,8 @@ public sealed partial class DataDirectory : IDisposable
     )
     {
         RequireSameOwner(identity);
-        var (log, content) = WriteAheadLog.Open(WalDirectory, ForThisDirectory(walOptions, identity));
+        walOptions = walOptions with { Identity = identity.ToWalIdentity(), Reserve = Reserves[^1] };
+        var (log, content) = WriteAheadLog.Open(paths.Wal, walOptions);
         try
         {
             if (
@@ -284,20 +296,24 @@ public sealed partial class DataDirectory : IDisposable
             )
                 throw new StorageException(
                     ExitCode.DataCorrupt,
-                    $"{IdentityFile}: the file is missing, although the member has run before"
+                    $"{identityFiles.IdentityPath}: the file is missing, although the member has run before"
                 );
-            directories = StateDirectories.Open(StateDirectory);
+            directories = StateDirectories.Open(paths.State);
             if (directories.FindComplete(content.Start.Index, content.Start.Term) is { } received)
                 directories.Activate(received, new(content.Start.Index, content.Start.Term));
-            if (readMetadata is not null && ReadMetadata(directories.Current, readMetadata) is var state)
+            if (readMetadata is not null && StoredState.ReadPoint(directories.Current, readMetadata) is var state)
                 BootRule.Decide(content, state.Index, state.Term, state.Config, directories.Installed);
             directories.RemoveUnused();
-            RepairIdentity();
+            if (identityFiles.RestoreIdentityFile())
+                notices.Add(
+                    $"{identityFiles.IdentityPath}: the file was missing or corrupt and has been restored from a"
+                        + $" redundant copy"
+                );
             if (content.Notice is { } notice)
                 notices.Add(notice);
-            if (WalFiles.ContainsEtcdFiles(WalDirectory))
+            if (WalFiles.ContainsEtcdFiles(paths.Wal))
                 notices.Add(
-                    $"{WalDirectory}: the directory also contains etcd WAL files, which are ignored; remove them if you"
+                    $"{paths.Wal}: the directory also contains etcd WAL files, which are ignored; remove them if you"
                         + $" do not plan to roll back to etcd"
                 );
             var engine = RocksEngine.Open(directories.Current, rocksOptions with { Reserve = Reserves[0] });
@@ -320,26 +336,24 @@ public sealed partial class DataDirectory : IDisposable
                 $"{Path}: the data belongs to {owner}, but this is {identity}; specify this member's data directory or"
                     + $" an empty one"
             );
-        if (ContainsLog(WalDirectory))
+        if (MemberPaths.ContainsLog(paths.Wal))
             return;
-        if (Peers?.WalDirectory is { } recorded && ContainsLog(recorded))
+        if (Peers?.WalDirectory is { } recorded && MemberPaths.ContainsLog(recorded))
             throw new StorageException(
                 ExitCode.InvalidConfiguration,
-                $"{WalDirectory}: no WAL found; the WAL is in {recorded}, so start the member with --wal-dir {recorded}"
+                $"{paths.Wal}: no WAL found; the WAL is in {recorded}, so start the member with --wal-dir {recorded}"
             );
-        throw ContainsLog(DefaultWalDirectory)
+        throw MemberPaths.ContainsLog(paths.DefaultWal)
             ? new StorageException(
                 ExitCode.InvalidConfiguration,
-                $"{WalDirectory}: no WAL found; the WAL is in {DefaultWalDirectory}, so remove --wal-dir or move the"
-                    + $" WAL: mkdir -p {WalDirectory} && mv {DefaultWalDirectory}/*.wal {WalDirectory}/"
+                $"{paths.Wal}: no WAL found; the WAL is in {paths.DefaultWal}, so remove --wal-dir or move the"
+                    + $" WAL: mkdir -p {paths.Wal} && mv {paths.DefaultWal}/*.wal {paths.Wal}/"
             )
             : new StorageException(
                 ExitCode.DataCorrupt,
-                $"{WalDirectory}: the WAL is missing, although the member has run before (check --wal-dir)"
+                $"{paths.Wal}: the WAL is missing, although the member has run before (check --wal-dir)"
             );
     }
-
-    static bool ContainsLog(string directory) => Disk.Exists(directory) && Segment.List(directory).Count > 0;
 
     /// <summary>
     /// Rewrites the metadata files whose content on disk differs from the values in memory, and returns a description
@@ -349,8 +363,8 @@ public sealed partial class DataDirectory : IDisposable
     {
         string?[] problems =
         [
-            ChecksummedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
-            RepairPeers(reader),
+            identityFiles.RepairIdentity(reader),
+            identityFiles.RepairPeers(reader),
             directories!.RepairPointer(reader),
         ];
         return problems.OfType<string>();

@@ -70,9 +70,7 @@ public sealed record InspectedDirectory(
         && state is { Revision.Value: <= 1, Auth.Users.Count: 0, Auth.Roles.Count: 0 };
 
     static string? QuarantineIn(string parent) =>
-        System.IO.Path.Combine(parent, DataDirectory.QuarantineName) is var path && Directory.Exists(path)
-            ? path
-            : null;
+        System.IO.Path.Combine(parent, Quarantine.DirectoryName) is var path && Directory.Exists(path) ? path : null;
 
     /// <summary>Reads a data directory without modifying it.</summary>
     /// <exception cref="StorageException">The directory does not exist or is not a member's data directory.</exception>

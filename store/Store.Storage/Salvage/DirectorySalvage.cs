@@ -134,7 +134,7 @@ public sealed class DirectorySalvage : IDisposable
     {
         string Choose(string current, string parent)
         {
-            var quarantined = Path.Combine(parent, DataDirectory.QuarantineName);
+            var quarantined = Path.Combine(parent, Quarantine.DirectoryName);
             if (!Directory.Exists(quarantined))
                 return current;
             if (!quarantine)
@@ -150,7 +150,7 @@ public sealed class DirectorySalvage : IDisposable
         var wal = new WalSalvage(damage);
         var log = wal.Read(Choose(walDirectory, walDirectory));
         var member = Path.Combine(Source, "member");
-        Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentityFile(member))
+        Identity = ReadSmallFile(Path.Combine(member, "identity"), () => IdentityFiles.ReadIdentityFile(member))
             ?? (wal.Identity is { } owner ? new(owner.ClusterId, new(owner.MemberId)) : null);
         var original = FindEngineDirectory(Choose(Path.Combine(member, "state"), member), log);
         Disk.CreateDirectory(scratch);

@@ -19,7 +19,7 @@ public sealed partial class DataDirectoryTests
         CreateWithBadSector(pattern);
         Assert.Equal(ExitCode.DataCorrupt, Assert.Throws<StorageException>(() => Start()).ExitCode);
         using var data = DataDirectory.Open(directory["m"]);
-        Assert.Equal(part, data.FindCorruptPart(Member.Describe));
+        Assert.Equal(part, data.Quarantine.FindCorruptPart(Member.Describe));
     }
 
     [Fact]

@@ -107,8 +107,8 @@ public sealed partial class DataDirectoryTests
         static void Quarantine(string path)
         {
             using var data = DataDirectory.Open(path);
-            Assert.Equal(CorruptPart.Log, data.FindCorruptPart(Member.Describe));
-            data.QuarantineLog(Member.Describe, SmallSegments);
+            Assert.Equal(CorruptPart.Log, data.Quarantine.FindCorruptPart(Member.Describe));
+            data.Quarantine.MoveLog(Member.Describe, SmallSegments);
         }
     }
 
@@ -144,7 +144,7 @@ public sealed partial class DataDirectoryTests
         Assert.Equal(ExitCode.DataCorrupt, Assert.Throws<StorageException>(() => Start()).ExitCode);
         Assert.Equal(files, Directory.GetFiles(engine));
         using var data = DataDirectory.Open(directory["m"]);
-        Assert.Equal(CorruptPart.State, data.FindCorruptPart(Member.Describe));
+        Assert.Equal(CorruptPart.State, data.Quarantine.FindCorruptPart(Member.Describe));
     }
 
     [Theory]

@@ -122,7 +122,7 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.False(Run("dd", "if=/dev/zero", $"of={disk}/filler", "bs=1M"));
 
         using var restarted = DataDirectory.Open(path);
-        restarted.QuarantineLog(_ => throw new UnreachableException("the state is empty"), options);
+        restarted.Quarantine.MoveLog(_ => throw new UnreachableException("the state is empty"), options);
 
         Assert.True(ReadHardState(restarted).Recovering);
 
