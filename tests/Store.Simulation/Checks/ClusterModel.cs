@@ -1,27 +1,50 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State;
 using Store.State.Auth;
+using Store.State.Keyspaces;
 using Store.State.Mvcc;
+using Store.State.StateMachines;
+using Store.State.Views;
 
 namespace Store.Simulation;
+
+/// <summary>The compaction points, history floors and tenant usage after one log entry.</summary>
+sealed record ModelKeyspaces(List<ModelRegion> Regions, List<(uint Id, long Keys, long Leases, long Bytes)> Usage);
 
 /// <summary>
 /// The reference model of a cluster. It adds tenants, permissions, restores and replication to
 /// <see cref="ModelStore"/>, and remembers the result of each request.
 /// </summary>
-sealed partial class ClusterModel
+sealed class ClusterModel
 {
     readonly Dictionary<ulong, ModelResult> results = [];
+    readonly Dictionary<LogIndex, ModelKeyspaces> keyspacesAt = [];
     readonly ModelStore store;
+    readonly ModelUsage usage;
+    readonly ModelAdmission admission;
+    readonly ModelTenantCommands tenantCommands;
+    readonly ModelRestore restores;
+    readonly ModelReplication replication;
 
     public ClusterModel()
-        : this(new()) { }
+        : this(new ModelStore(), new ModelTenants()) { }
 
-    ClusterModel(ModelStore store) => this.store = store;
+    ClusterModel(ModelStore store, ModelTenants tenants)
+    {
+        this.store = store;
+        Tenants = tenants;
+        usage = new ModelUsage(store);
+        admission = new ModelAdmission(store, tenants, usage);
+        tenantCommands = new ModelTenantCommands(store, tenants, usage);
+        restores = new ModelRestore(store, tenants);
+        replication = new ModelReplication(store, tenants, usage);
+    }
 
     public Revision Revision => new(store.Revision);
 
@@ -33,7 +56,7 @@ sealed partial class ClusterModel
 
     public int LeaseCount => store.Leases.Count;
 
-    public ModelTenants Tenants { get; private init; } = new();
+    public ModelTenants Tenants { get; }
 
     public IReadOnlyList<ModelEvent> Events => store.Events;
 
@@ -43,6 +66,30 @@ sealed partial class ClusterModel
 
     /// <inheritdoc cref="ModelStore.At"/>
     public IReadOnlyDictionary<string, KeyValue> At(long revision) => store.At(revision);
+
+    /// <summary>
+    /// Returns <c>null</c> if the entry is not a command, or the cluster had no tenants at that time.
+    /// </summary>
+    public ModelKeyspaces? KeyspacesAt(LogIndex index) => keyspacesAt.GetValueOrDefault(index);
+
+    /// <inheritdoc cref="ModelUsage.LeasesOf"/>
+    public List<long> LeasesOf(ModelTenant? tenant) => usage.LeasesOf(tenant);
+
+    /// <summary>Returns the history that a failover starts, which has the changes up to the given revision.</summary>
+    /// <remarks>The tenants of a standby can be ahead of its keys, so they are taken over and then verified.</remarks>
+    public ClusterModel Fork(long replicated, StateMachine promoted)
+    {
+        var fork = new ClusterModel(store.Fork(replicated), Tenants.Fork(replicated, promoted.View.Auth.Tenants));
+        fork.replication.AdoptPromoted(promoted);
+        return fork;
+    }
+
+    /// <inheritdoc cref="ModelReplication.TryImport"/>
+    public void Import(string name, StateView before, StateMachine state, LogIndex index)
+    {
+        if (replication.TryImport(name, before, state))
+            RecordKeyspaces(index);
+    }
 
     /// <summary>
     /// Records the last slice of a command. Its result has the latest revision, while its response keeps its own.
@@ -58,7 +105,7 @@ sealed partial class ClusterModel
     {
         var result = command.OperationCase switch
         {
-            _ when Admit(command, lacksSpaceAt) is not StoreError.None and var error => Failed(error),
+            _ when admission.Admit(command, lacksSpaceAt) is not StoreError.None and var error => Failed(error),
             Command.OperationOneofCase.Tenant => Manage(command.Tenant, index),
             Command.OperationOneofCase.Trim => Trim(command.Trim),
             Command.OperationOneofCase.Put => store.Put(command.Put),
@@ -83,6 +130,41 @@ sealed partial class ClusterModel
     ModelResult Ok(Func<ResponseHeader, IMessage> response) => new(StoreError.None, Revision.Value, response(Header));
 
     ModelResult Failed(StoreError error) => new(error, Revision.Value, null);
+
+    void RecordKeyspaces(LogIndex index)
+    {
+        if (Tenants.Regions.Count > 1)
+            keyspacesAt[index] = new(
+                Tenants.Regions.ConvertAll(region => region with { }),
+                Tenants.All.ConvertAll(usage.Recount)
+            );
+    }
+
+    ModelResult Manage(TenantCommand command, LogIndex index)
+    {
+        var error = tenantCommands.Apply(command, index);
+        return error == StoreError.None ? Ok(header => new TenantResponse { Header = header }) : Failed(error);
+    }
+
+    ModelResult Restore(Restore restore)
+    {
+        var totals = new RestoreTotals();
+        var error = restores.Apply(restore, totals);
+        return error == StoreError.None
+            ? Ok(header => new RestoreResponse { Header = header, Totals = totals })
+            : Failed(error);
+    }
+
+    ModelResult Trim(TrimHistory trim)
+    {
+        var tenant = Tenants.All.Find(each => each.Id == trim.Keyspace);
+        var regions = trim.HasKeyspace ? Tenants.RegionsOf(tenant) : Tenants.Regions;
+        var isDeleted = trim.Keyspace != 0 && tenant is null;
+        if (isDeleted)
+            regions = regions.FindAll(region => region.Prefix == Keyspace.PrefixOf(trim.Keyspace));
+        Tenants.Raise(regions, Math.Min(trim.Revision, Revision.Value), trim.Compact && !isDeleted, floor: true);
+        return new(StoreError.None, Revision.Value, null);
+    }
 
     ModelResult Compact(Command command)
     {

@@ -157,7 +157,7 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
     {
         Report.Switchovers++;
         HandoverCheck.CheckCluster(source.Reference, log.Reference);
-        log.Model.AdoptCompaction(log.Reference.View, log.Model.Tenants.Regions);
+        ModelReplication.AdoptCompaction(log.Reference.View, log.Model.Tenants.Regions);
         leases.OnPromoted(log, log.Reference.Leases);
     }
 

@@ -1,15 +1,8 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
-using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.Raft.Hosting;
-using Store.Raft.Log;
-using Store.Raft.Membership;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 using Store.State.StateMachines;
-using Store.Storage.Bolt;
 using Store.Storage.Data;
 using Store.Storage.Restore;
 using Xunit;
@@ -17,7 +10,7 @@ using Xunit;
 namespace Store.Storage.Tests;
 
 /// <summary>Tests restoring a snapshot file to a data directory that a member can start from.</summary>
-public sealed partial class SnapshotRestoreTests : IDisposable
+public sealed class SnapshotRestoreTests : IDisposable
 {
     static readonly DataOwner Identity = new(0xabc, new(8));
 
@@ -30,7 +23,7 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void A_restored_directory_starts_with_the_new_members_and_the_original_keys()
     {
-        Save(appendHash: true);
+        SampleSnapshot.Save(Snapshot, appendHash: true);
         var restored = Restore(HashCheck.Required);
         Assert.Equal((new Revision(1_000_000_003), new Revision(3)), (restored.Revision, restored.SnapshotRevision));
         using var data = DataDirectory.Open(Target);
@@ -49,7 +42,7 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void A_data_directory_that_is_not_empty_is_rejected_and_left_unchanged()
     {
-        Save(appendHash: true);
+        SampleSnapshot.Save(Snapshot, appendHash: true);
         Directory.CreateDirectory(Target);
         File.WriteAllText(Path.Combine(Target, "precious"), "x");
         Assert.Matches("not empty.*precious", Fail(HashCheck.Required));
@@ -70,11 +63,15 @@ public sealed partial class SnapshotRestoreTests : IDisposable
             File.WriteAllText(file, "etcd's");
             File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.GroupRead);
         }
-        Save(appendHash: false, [new("key", [new(new byte[3], new byte[3])]), new("meta", [])]);
+        SampleSnapshot.Save(
+            Snapshot,
+            appendHash: false,
+            [new("key", [new(new byte[3], new byte[3])]), new("meta", [])]
+        );
         Assert.Throws<StorageException>(() => Restore(HashCheck.Skipped, wal));
         Assert.Equal(old.Order(), Directory.GetFiles(wal).Order());
 
-        Save(appendHash: true);
+        SampleSnapshot.Save(Snapshot, appendHash: true);
         Restore(HashCheck.Required, wal);
         Assert.True(SnapshotRestore.IsRestored(Target, wal, Identity));
         using (var data = DataDirectory.Open(Target, wal))
@@ -106,7 +103,7 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void Starting_with_a_different_WAL_directory_reports_where_the_WAL_is()
     {
-        Save(appendHash: true);
+        SampleSnapshot.Save(Snapshot, appendHash: true);
         Restore(HashCheck.Required);
         using var data = DataDirectory.Open(Target, Path.Combine(directory.Path, "wal"));
         var rejection = Assert.Throws<StorageException>(() => data.OpenStorage(Identity, new(), new()));
@@ -116,7 +113,11 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void A_partial_restore_is_removed_if_the_snapshot_is_invalid()
     {
-        Save(appendHash: false, [new("key", [new(new byte[3], new byte[3])]), new("meta", [])]);
+        SampleSnapshot.Save(
+            Snapshot,
+            appendHash: false,
+            [new("key", [new(new byte[3], new byte[3])]), new("meta", [])]
+        );
         Assert.Contains("revision key", Fail(HashCheck.Skipped), StringComparison.Ordinal);
         Assert.False(Directory.Exists(Target));
     }
@@ -124,9 +125,9 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void A_missing_or_incorrect_hash_is_rejected_unless_the_check_is_skipped()
     {
-        Save(appendHash: false);
+        SampleSnapshot.Save(Snapshot, appendHash: false);
         Assert.Contains("--skip-hash-check", Fail(HashCheck.Required), StringComparison.Ordinal);
-        Save(appendHash: true);
+        SampleSnapshot.Save(Snapshot, appendHash: true);
         using (var stream = new FileStream(Snapshot, FileMode.Open))
         {
             stream.Position = stream.Length - 1;
@@ -142,7 +143,7 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     [Fact]
     public void A_bbolt_file_that_is_not_an_etcd_snapshot_is_rejected()
     {
-        Save(appendHash: true, [new("photos", [])]);
+        SampleSnapshot.Save(Snapshot, appendHash: true, [new("photos", [])]);
         Assert.Contains("'key' and 'meta'", Fail(HashCheck.Required), StringComparison.Ordinal);
     }
 
@@ -151,57 +152,15 @@ public sealed partial class SnapshotRestoreTests : IDisposable
     RestoredState Restore(HashCheck check, string? wal = null)
     {
         using var snapshot = SnapshotArchive.Open(Snapshot, check);
-        return SnapshotRestore.Run(snapshot.Read, Target, wal, Identity, BootstrapRequest(), RestoreOptions.Default);
-    }
-
-    string Fail(HashCheck check) => Assert.Throws<StorageException>(() => Restore(check)).Message;
-
-    static PersistRequest BootstrapRequest()
-    {
-        var context = new MemberChange
-        {
-            Member = new()
-            {
-                ID = 8,
-                Name = "m",
-                PeerURLs = { "http://x:1" },
-            },
-        };
-        return new(
-            0,
-            new HardState(new(1), NodeId.None, new(1)),
-            [
-                new(
-                    new(1),
-                    new(1),
-                    EntryKind.ConfigChange,
-                    new ConfigChange(ConfigChangeKind.AddVoter, new(8), context.ToByteArray()).Encode()
-                ),
-            ],
-            null
+        return SnapshotRestore.Run(
+            snapshot.Read,
+            Target,
+            wal,
+            Identity,
+            SampleSnapshot.BootstrapRequest(),
+            RestoreOptions.Default
         );
     }
 
-    void Save(bool appendHash)
-    {
-        var state = StateMachine.Open(new MemoryEngine(), new());
-        foreach (var key in new[] { "a", "b" })
-        {
-            var command = new Command { Put = new PutRequest { Key = ByteString.CopyFromUtf8(key) } };
-            state.Apply([new(new(1), state.Applied.Next, EntryKind.Normal, command.ToByteArray())]);
-        }
-        using var view = state.View.Pin();
-        Save(appendHash, EtcdBackend.Buckets(view));
-    }
-
-    void Save(bool appendHash, IReadOnlyList<BackendBucket> buckets)
-    {
-        using var content = new MemoryStream();
-        using var layout = BoltImage.Measure(buckets, CancellationToken.None);
-        foreach (var piece in BoltImage.Write(buckets, layout))
-            content.Write(piece.Span);
-        if (appendHash)
-            content.Write(SHA256.HashData(content.ToArray()));
-        File.WriteAllBytes(Snapshot, content.ToArray());
-    }
+    string Fail(HashCheck check) => Assert.Throws<StorageException>(() => Restore(check)).Message;
 }

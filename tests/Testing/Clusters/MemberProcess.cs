@@ -10,7 +10,7 @@ namespace Testing;
 /// Runs one member as a separate process that can be killed, paused, stopped and restarted with the same data directory
 /// and ports. The output of all its runs is also written to a log file next to the data directory.
 /// </summary>
-public sealed partial class MemberProcess : IAsyncDisposable
+public sealed class MemberProcess : IAsyncDisposable
 {
     static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
@@ -64,10 +64,41 @@ public sealed partial class MemberProcess : IAsyncDisposable
     public int ProcessId => Process.Id;
     public int ExitCode => Process.ExitCode;
 
+    bool OwnsDirectory { get; init; }
+
     LoggedProcess Process => runs.LastOrDefault() ?? throw new InvalidOperationException($"{Name} was never started.");
 
     /// <summary>A gRPC channel that connects only to this member. The channel remains usable across restarts.</summary>
     public GrpcChannel Channel => channel ??= NewChannel();
+
+    /// <summary>
+    /// Starts a store that is the only member of its cluster, and waits until it serves clients. Disposing it deletes
+    /// its directory.
+    /// </summary>
+    /// <param name="flags">Additional flags. If they configure a certificate, the client URL uses https.</param>
+    public static Task<MemberProcess> StartSingleAsync(params string[] flags) => StartSingleWithAsync([], flags);
+
+    /// <summary>Starts the member as <see cref="StartSingleAsync"/> does, with additional variables.</summary>
+    public static async Task<MemberProcess> StartSingleWithAsync(
+        (string Name, string Value)[] environment,
+        params string[] flags
+    )
+    {
+        var member = CreateSingle(flags);
+        foreach (var (name, value) in environment)
+            member.Environment[name] = value;
+        try
+        {
+            member.Start();
+            await member.WaitForLogAsync("ready to serve client requests");
+            return member;
+        }
+        catch
+        {
+            await member.DisposeAsync();
+            throw;
+        }
+    }
 
     /// <summary>Opens another channel to this member. The caller must dispose it.</summary>
     public GrpcChannel NewChannel() =>
@@ -216,6 +247,31 @@ public sealed partial class MemberProcess : IAsyncDisposable
         if (OwnsDirectory)
             Directory.Delete(DirectoryPath, recursive: true);
         return ValueTask.CompletedTask;
+    }
+
+    static MemberProcess CreateSingle(string[] flags)
+    {
+        var directory = Directory.CreateTempSubdirectory("store-test-").FullName;
+        var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
+        var hasTls = flags.Any(flag =>
+            flag.StartsWith("--cert-file", StringComparison.Ordinal) || flag == "--auto-tls"
+        );
+        var url = $"{(hasTls ? "https" : "http")}://127.0.0.1:{clientPort}";
+        string[] arguments =
+        [
+            "--name=one",
+            $"--data-dir={Path.Combine(directory, "data")}",
+            $"--listen-client-urls={url}",
+            $"--advertise-client-urls={url}",
+            $"--listen-peer-urls=http://127.0.0.1:{peerPort}",
+            $"--initial-advertise-peer-urls=http://127.0.0.1:{peerPort}",
+            .. flags,
+        ];
+        return new(Product.Store, "one", directory, clientPort, peerPort, arguments)
+        {
+            ClientUrl = url,
+            OwnsDirectory = true,
+        };
     }
 
     async Task<string?> FindReadProblemAsync(CancellationToken cancellationToken)

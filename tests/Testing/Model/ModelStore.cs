@@ -18,7 +18,7 @@ public sealed record ModelResult(StoreError Error, long Revision, IMessage? Resp
 /// The reference model of etcd's keys, history and leases. It is deliberately simple, and keeps all keys of every
 /// revision. Keys must be ASCII, so that ordinal string order equals byte order.
 /// </summary>
-public sealed partial class ModelStore
+public sealed class ModelStore
 {
     readonly List<ModelEvent> events = [];
 
@@ -73,12 +73,25 @@ public sealed partial class ModelStore
             states.RemoveAt(states.Count - 1);
     }
 
+    public ModelResult Range(RangeRequest request) =>
+        ValidateRevision(request.Revision) is not StoreError.None and var error ? Failed(error) : Ok(Read(request));
+
     public ModelResult Put(PutRequest put) =>
         LacksLease(put) ? Failed(StoreError.LeaseNotFound)
         : LacksKey(put, Live) ? Failed(StoreError.KeyNotFound)
         : Ok(Put(put, Revision + 1));
 
     public ModelResult Delete(DeleteRangeRequest delete) => Ok(Delete(delete, Revision + 1));
+
+    /// <summary>Runs a transaction. Its comparisons see the keys before any write.</summary>
+    public ModelResult Txn(TxnRequest txn)
+    {
+        if (Validate([.. SelectedOperations(txn)]) is not StoreError.None and var error)
+            return Failed(error);
+        var response = Execute(txn, Revision + 1);
+        response.Header = Header;
+        return Ok(response);
+    }
 
     public ModelResult Compact(long revision)
     {
@@ -141,12 +154,62 @@ public sealed partial class ModelStore
             Live.Remove(key)
         );
 
-    static List<KeyValue> Select(ImmutableSortedDictionary<string, KeyValue> state, ByteString key, ByteString end)
+    StoreError ValidateRevision(long revision) =>
+        revision > Revision ? StoreError.FutureRevision
+        : revision > 0 && revision < Compacted ? StoreError.Compacted
+        : StoreError.None;
+
+    RangeResponse Read(RangeRequest request) =>
+        ModelRange.Read(request, request.Revision <= 0 ? Live : At(request.Revision), Header);
+
+    IEnumerable<RequestOp> SelectedOperations(TxnRequest txn) =>
+        (txn.Compare.All(compare => ModelCompare.Holds(compare, At(Revision))) ? txn.Success : txn.Failure).SelectMany(
+            operation => operation.RequestTxn is { } nested ? SelectedOperations(nested) : [operation]
+        );
+
+    StoreError Validate(List<RequestOp> operations)
     {
-        var first = key.ToStringUtf8();
-        var rows = state.SkipWhile(row => string.CompareOrdinal(row.Key, first) < 0);
-        return [.. rows.TakeWhile(row => InRange(row.Key, key, end)).Select(row => row.Value)];
+        var left = Live;
+        foreach (var operation in operations)
+        {
+            if (operation.RequestDeleteRange is { } delete)
+                left = left.RemoveRange(
+                    ModelRange.Select(left, delete.Key, delete.RangeEnd).Select(kv => kv.Key.ToStringUtf8())
+                );
+            if (operation.RequestPut is not { } put)
+                continue;
+            // etcd checks these in the opposite order outside a transaction.
+            if (LacksKey(put, left))
+                return StoreError.KeyNotFound;
+            if (LacksLease(put))
+                return StoreError.LeaseNotFound;
+        }
+        // As in etcd, a negative revision in a transaction is treated as compacted, not as the current revision.
+        return operations
+            .Select(operation => operation.RequestRange?.Revision ?? 0)
+            .Select(revision =>
+                revision < 0 && revision < Compacted ? StoreError.Compacted : ValidateRevision(revision)
+            )
+            .FirstOrDefault(error => error != StoreError.None, StoreError.None);
     }
+
+    TxnResponse Execute(TxnRequest txn, long next)
+    {
+        var succeeded = txn.Compare.All(compare => ModelCompare.Holds(compare, At(next - 1)));
+        var response = new TxnResponse { Header = new(), Succeeded = succeeded };
+        foreach (var operation in succeeded ? txn.Success : txn.Failure)
+            response.Responses.Add(Execute(operation, next));
+        return response;
+    }
+
+    ResponseOp Execute(RequestOp operation, long next) =>
+        operation switch
+        {
+            { RequestPut: { } put } => new() { ResponsePut = Put(put, next) },
+            { RequestDeleteRange: { } delete } => new() { ResponseDeleteRange = Delete(delete, next) },
+            { RequestRange: { } range } => new() { ResponseRange = Read(range) },
+            _ => new() { ResponseTxn = Execute(operation.RequestTxn, next) },
+        };
 
     bool LacksLease(PutRequest put) => put.Lease != 0 && !Leases.ContainsKey(put.Lease);
 
@@ -163,7 +226,7 @@ public sealed partial class ModelStore
 
     DeleteRangeResponse Delete(DeleteRangeRequest delete, long next)
     {
-        var deleted = Select(Live, delete.Key, delete.RangeEnd);
+        var deleted = ModelRange.Select(Live, delete.Key, delete.RangeEnd);
         RemoveAll(deleted, next);
         return new()
         {

@@ -1,30 +1,22 @@
 using Store.Protocol.Mvccpb;
-using Store.Raft;
 using Store.State.StateMachines;
 using Store.State.Views;
 
 namespace Store.Simulation;
 
 /// <summary>
-/// The part of the model that takes over what replication is free to decide. <see cref="PairCheck"/> verifies those
-/// decisions.
+/// Copies into the model what replication is free to decide. <see cref="PairCheck"/> verifies those decisions.
 /// </summary>
-sealed partial class ClusterModel
+sealed class ModelReplication(ModelStore store, ModelTenants tenants, ModelUsage usage)
 {
-    /// <summary>Returns the history that a failover starts, which has the changes up to the given revision.</summary>
-    /// <remarks>The tenants of a standby can be ahead of its keys, so they are taken over and then verified.</remarks>
-    public ClusterModel Fork(long replicated, StateMachine promoted)
+    /// <summary>Takes over the revision, the leases and the compaction points of a promoted standby.</summary>
+    public void AdoptPromoted(StateMachine promoted)
     {
-        var fork = new ClusterModel(store.Fork(replicated))
-        {
-            Tenants = Tenants.Fork(replicated, promoted.View.Auth.Tenants),
-        };
-        fork.store.Revision = promoted.View.Revision.Value;
+        store.Revision = promoted.View.Revision.Value;
         foreach (var lease in promoted.Leases)
-            fork.store.Leases.Add(lease.Id.Value, lease.Tenant);
-        fork.AdoptCompaction(promoted.View, fork.Tenants.Regions);
-        fork.RequireOwners(promoted.View.Auth.Tenants.Catalog.LastId);
-        return fork;
+            store.Leases.Add(lease.Id.Value, lease.Tenant);
+        AdoptCompaction(promoted.View, tenants.Regions);
+        RequireOwners(promoted.View.Auth.Tenants.Catalog.LastId);
     }
 
     /// <summary>Keys without a tenant could never be deleted.</summary>
@@ -34,18 +26,18 @@ sealed partial class ClusterModel
     /// </remarks>
     void RequireOwners(uint lastTenantId)
     {
-        var orphaned = Tenants.Regions.Where(region =>
-            !region.Prefix.IsEmpty && region.Prefix != TenantWorkload.RolePrefix && Tenants.OwnerOf(region) is null
+        var orphaned = tenants.Regions.Where(region =>
+            !region.Prefix.IsEmpty && region.Prefix != TenantWorkload.RolePrefix && tenants.OwnerOf(region) is null
         );
         foreach (var prefix in orphaned.Select(region => region.Prefix))
-            if (Live.Values.FirstOrDefault(each => each.Key.Span.StartsWith(prefix.Span)) is { } key)
+            if (store.Live.Values.FirstOrDefault(each => each.Key.Span.StartsWith(prefix.Span)) is { } key)
                 throw new SimulationFailureException($"after a failover, no tenant owns {key.Key.ToStringUtf8()}");
         foreach (var (id, owner) in store.Leases.Where(lease => lease.Value > lastTenantId))
             throw new SimulationFailureException($"after a failover, lease {id} belongs to the future tenant {owner}");
     }
 
     /// <summary>Takes over compaction points and history floors, which a copy or a move raises.</summary>
-    public void AdoptCompaction(StateView view, List<ModelRegion> regions)
+    public static void AdoptCompaction(StateView view, List<ModelRegion> regions)
     {
         foreach (var region in regions)
         {
@@ -57,24 +49,24 @@ sealed partial class ClusterModel
     }
 
     /// <summary>Takes over the changes that a replication command made to one tenant, and to nothing else.</summary>
-    public void Import(string name, StateView before, StateMachine state, LogIndex index)
+    public bool TryImport(string name, StateView before, StateMachine state)
     {
         var view = state.View;
         if (view.Auth.Tenants.Find(name) is not { } stored)
-            return;
-        var tenant = Tenants.Of(name) ?? Tenants.Add(name, rolePrefix: null, before.Revision.Value);
+            return false;
+        var tenant = tenants.Of(name) ?? tenants.Add(name, rolePrefix: null, before.Revision.Value);
         (tenant.Operation, tenant.Quota) = (
             stored.IsFenced ? stored.Record.Operation : null,
             stored.Record.Limits.QuotaBytes
         );
         store.Revision = view.Revision.Value;
-        foreach (var change in view.Events.Read(before.Revision.Next, Revision)!.SelectMany(each => each.Events))
+        foreach (var change in view.Events.Read(before.Revision.Next, view.Revision)!.SelectMany(each => each.Events))
             Import(KeyValue.Parser.ParseFrom(change.KeyValue.Span), change.IsDelete, tenant);
-        LeasesOf(tenant).ForEach(id => store.Leases.Remove(id));
+        usage.LeasesOf(tenant).ForEach(id => store.Leases.Remove(id));
         foreach (var id in state.LeasesOf(tenant.Id))
             store.Leases.Add(id.Value, tenant.Id);
-        AdoptCompaction(view, Tenants.RegionsOf(tenant));
-        RecordKeyspaces(index);
+        AdoptCompaction(view, tenants.RegionsOf(tenant));
+        return true;
     }
 
     void Import(KeyValue changed, bool isDelete, ModelTenant tenant)

@@ -5,16 +5,16 @@ using Store.State;
 
 namespace Store.Simulation;
 
-/// <summary>The part of the model that covers root's restores of keys outside all tenants.</summary>
-sealed partial class ClusterModel
+/// <summary>Applies root's restores of keys outside all tenants to the model.</summary>
+sealed class ModelRestore(ModelStore store, ModelTenants tenants)
 {
-    ModelResult Restore(Restore restore)
+    public StoreError Apply(Restore restore, RestoreTotals totals)
     {
-        if (restore.ToRevision < Tenants.Regions[0].Floor)
-            return Failed(StoreError.Compacted);
-        if (restore.ToRevision > Revision.Value)
-            return Failed(StoreError.FutureRevision);
-        var (old, totals) = (At(restore.ToRevision), new RestoreTotals());
+        if (restore.ToRevision < tenants.Regions[0].Floor)
+            return StoreError.Compacted;
+        if (restore.ToRevision > store.Revision)
+            return StoreError.FutureRevision;
+        var old = store.At(restore.ToRevision);
         var written = old
             .Keys.Union(store.Live.Keys)
             .Where(key => ModelStore.InRange(key, restore.Key, restore.RangeEnd))
@@ -22,7 +22,7 @@ sealed partial class ClusterModel
             .Where(key => IsRestored(restore, totals, old.GetValueOrDefault(key), store.Live.GetValueOrDefault(key)))
             .ToList();
         if (restore.PlannedRevision != 0 && written.Exists(key => LastChangeOf(key) > restore.PlannedRevision))
-            return Failed(StoreError.PlanOutdated);
+            return StoreError.PlanOutdated;
         if (written.Count > 0)
             store.Revision++;
         foreach (var key in written)
@@ -32,7 +32,7 @@ sealed partial class ClusterModel
             else
                 store.Remove(key);
         }
-        return Ok(header => new RestoreResponse { Header = header, Totals = totals });
+        return StoreError.None;
     }
 
     /// <summary>Returns whether the restore writes a key, and counts the key in the totals.</summary>

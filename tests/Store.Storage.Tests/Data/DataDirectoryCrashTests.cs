@@ -6,22 +6,106 @@ using Store.Storage.Files;
 using Store.Storage.Snapshots;
 using Store.Storage.Wal;
 using Xunit;
+using static Store.Storage.Tests.StoredMember;
 using static Store.Storage.Tests.WalTestHelpers;
 
 namespace Store.Storage.Tests;
 
-/// <content>
-/// Simulates a crash at every file operation while a snapshot is installed and while data is
-/// quarantined.
-/// </content>
-public sealed partial class DataDirectoryTests
+/// <summary>
+/// Starts members from the files that a crash leaves, including a crash at every file operation while a snapshot is
+/// installed and while data is quarantined.
+/// </summary>
+public sealed class DataDirectoryCrashTests : IDisposable
 {
+    readonly TemporaryDirectory directory = new();
+
+    public void Dispose() => directory.Dispose();
+
+    StoredMember Start(string name = "m") => new(directory[name], One);
+
+    [Fact]
+    public void A_state_that_is_behind_the_log_catches_up_by_replaying_the_log()
+    {
+        using var member = Start();
+        member.Append(1, 10, 1);
+        for (ulong i = 1; i <= 6; i++)
+            member.Apply(i, 1);
+        member.Engine.Flush();
+        for (ulong i = 7; i <= 10; i++)
+            member.Apply(i, 1);
+        using var after = new StoredMember(CopyAsCrashed("m"), One);
+        Assert.Equal(new LogIndex(6), after.Boot.Start.Applied);
+        Assert.Equal(new LogIndex(10), after.Boot.Start.Entries[^1].Index);
+        Assert.Null(after.Boot.Repair);
+    }
+
+    [Theory]
+    [InlineData(500UL)]
+    [InlineData(10UL)]
+    public async Task A_snapshot_install_survives_a_crash_after_each_step_in_either_order(ulong snapshotIndex)
+    {
+        using var leader = new StoredMember(directory["leader"], One with { Member = new(0xa2) });
+        leader.Apply(snapshotIndex, 3);
+        using var outgoing = leader.Data.Snapshots.Create(leader.Engine, Describe);
+        Assert.Equal(new LogIndex(snapshotIndex), outgoing.Metadata.Index);
+
+        var cancellationToken = TestContext.Current.CancellationToken;
+        foreach (var logFirst in new[] { true, false })
+        {
+            var name = $"m-{logFirst}";
+            using var member = Start(name);
+            member.Append(1, 20, 1);
+            member.Apply(5, 1);
+            member.Engine.Flush();
+            var sender = new SnapshotSender(long.MaxValue);
+            var pieces = sender.Round(outgoing).Concat(Enumerable.Repeat(sender, 1).Select(finished => finished.End()));
+            var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), cancellationToken);
+            Assert.Equal(outgoing.Metadata, received.Metadata);
+            AssertBoots(name, applied: 5, end: 20, engines: 1);
+
+            if (logFirst)
+                member.Storage.Log.Persist([new(9, CreateHardState(3, 0, snapshotIndex), [], received.Metadata)]);
+            else
+                Install();
+            AssertBoots(name, applied: snapshotIndex, end: snapshotIndex, engines: 1);
+
+            if (logFirst)
+                Install();
+            else
+                member.Storage.Log.Persist([new(9, CreateHardState(3, 0, snapshotIndex), [], received.Metadata)]);
+            AssertBoots(name, applied: snapshotIndex, end: snapshotIndex, engines: 1);
+            Assert.Single(Directory.GetDirectories(directory[$"{name}/member/state"]));
+
+            void Install()
+            {
+                var replaced = member.Engine;
+                member.Engine = member.Data.Snapshots.Install(received, new());
+                replaced.Discard();
+            }
+        }
+    }
+
+    void AssertBoots(string name, ulong applied, ulong end, int engines)
+    {
+        var killed = CopyAsCrashed(name);
+        for (var start = 0; start < 2; start++)
+        {
+            using var after = new StoredMember(killed, One);
+            Assert.Equal(new LogIndex(applied), after.Boot.Start.Applied);
+            var last = after.Boot.Start.Entries is [.., var entry] ? entry.Index : after.Boot.Start.Snapshot.Index;
+            Assert.Equal(new LogIndex(end), last);
+            Assert.Equal(engines, Directory.GetDirectories(Path.Combine(killed, "member/state")).Length);
+            if (applied == end)
+                Assert.True(after.Boot.Start.HardState.Term >= new Term(3));
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_member_starts_after_a_crash_at_any_file_operation_of_two_installations(bool logFirst)
     {
-        using var leader = new Member(directory["leader"], One with { Member = new(0xa2) });
+        using var leader = new StoredMember(directory["leader"], One with { Member = new(0xa2) });
         using var member = Start();
         member.Append(1, 5, 1);
         member.Apply(5, 1);
@@ -30,7 +114,7 @@ public sealed partial class DataDirectoryTests
         foreach (var index in new[] { 100UL, 200UL })
         {
             leader.Apply(index, 3);
-            using var outgoing = leader.Data.Snapshots.Create(leader.Engine, Member.Describe);
+            using var outgoing = leader.Data.Snapshots.Create(leader.Engine, Describe);
             var sender = new SnapshotSender(long.MaxValue);
             List<ReadOnlyMemory<byte>> pieces =
             [
@@ -51,7 +135,7 @@ public sealed partial class DataDirectoryTests
         }
     }
 
-    static async Task InstallAsync(Member member, List<ReadOnlyMemory<byte>> pieces, bool logFirst)
+    static async Task InstallAsync(StoredMember member, List<ReadOnlyMemory<byte>> pieces, bool logFirst)
     {
         var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), CancellationToken.None);
         PersistRequest restart = new(9, CreateHardState(3, 0, received.Metadata.Index.Value), [], received.Metadata);
@@ -74,7 +158,7 @@ public sealed partial class DataDirectoryTests
 
     static ulong AppliedAfterStart(string path)
     {
-        using var member = new Member(path, One);
+        using var member = new StoredMember(path, One);
         Assert.Single(Directory.GetDirectories(Path.Combine(path, "member/state")));
         return member.Boot.Start.Applied.Value;
     }
@@ -94,12 +178,12 @@ public sealed partial class DataDirectoryTests
         var crashes = await CrashesDuringAsync(() => Task.Run(() => Quarantine(directory["m"])));
         foreach (var path in crashes)
         {
-            if (Record.Exception(() => new Member(path, One).Dispose()) is { } failure)
+            if (Record.Exception(() => new StoredMember(path, One).Dispose()) is { } failure)
             {
                 Assert.Equal(ExitCode.DataCorrupt, Assert.IsType<StorageException>(failure).ExitCode);
                 Quarantine(path);
             }
-            using var member = new Member(path, One);
+            using var member = new StoredMember(path, One);
             Assert.Equal(new(new(1), NodeId.None, new(280), Recovering: true), member.Boot.Start.HardState);
             Assert.Equal(segments.Count, Segment.List(Path.Combine(path, "member/wal/quarantine")).Count);
         }
@@ -107,8 +191,8 @@ public sealed partial class DataDirectoryTests
         static void Quarantine(string path)
         {
             using var data = DataDirectory.Open(path);
-            Assert.Equal(CorruptPart.Log, data.Quarantine.FindCorruptPart(Member.Describe));
-            data.Quarantine.MoveLog(Member.Describe, SmallSegments);
+            Assert.Equal(CorruptPart.Log, data.Quarantine.FindCorruptPart(Describe));
+            data.Quarantine.MoveLog(Describe, SmallSegments);
         }
     }
 
@@ -119,54 +203,6 @@ public sealed partial class DataDirectoryTests
         var installed = new InstalledSnapshot(new(100), new(3));
         Assert.NotNull(BootRule.Decide(log, new(100), new(3), Config, installed).Repair);
         Assert.Throws<StorageException>(() => BootRule.Decide(log, new(101), new(3), Config, installed));
-    }
-
-    [Theory]
-    [InlineData("CURRENT")]
-    [InlineData("MANIFEST-*")]
-    public void A_state_with_truncated_or_missing_metadata_keeps_its_tables(string pattern)
-    {
-        using (var member = Start())
-        {
-            member.Append(1, 300, 1);
-            member.Apply(300, 1);
-            member.Engine.Flush();
-            member.Storage.Log.Compact(new(300));
-        }
-        var engine = directory["m/member/state/engine-00000001"];
-        var file = Directory.GetFiles(engine, pattern).Single();
-        if (pattern == "CURRENT")
-            File.Delete(file);
-        else
-            File.WriteAllBytes(file, File.ReadAllBytes(file)[..^20]);
-        var files = Directory.GetFiles(engine);
-
-        Assert.Equal(ExitCode.DataCorrupt, Assert.Throws<StorageException>(() => Start()).ExitCode);
-        Assert.Equal(files, Directory.GetFiles(engine));
-        using var data = DataDirectory.Open(directory["m"]);
-        Assert.Equal(CorruptPart.State, data.Quarantine.FindCorruptPart(Member.Describe));
-    }
-
-    [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    public void The_identity_is_restored_from_a_copy(bool isMissing, bool isPeersFileCorrupt)
-    {
-        using (var member = Start())
-            member.Data.SavePeers(new(1), []);
-        var identity = directory["m/member/identity"];
-        var original = File.ReadAllText(identity);
-        if (isMissing)
-            File.Delete(identity);
-        else
-            File.WriteAllText(identity, original.Replace("a1", "a3", StringComparison.Ordinal));
-        if (isPeersFileCorrupt)
-            File.WriteAllText(directory["m/member/peers"], "corrupt");
-
-        using var restarted = Start();
-        Assert.Contains("redundant copy", Assert.Single(restarted.Data.Notices), StringComparison.Ordinal);
-        Assert.Equal(original, File.ReadAllText(identity));
     }
 
     /// <summary>
@@ -192,5 +228,16 @@ public sealed partial class DataDirectoryTests
                 last = now;
             }
         }
+    }
+
+    /// <summary>
+    /// Simulates a crash by copying the data directory in its current state, and returns the path of the copy.
+    /// </summary>
+    string CopyAsCrashed(string name)
+    {
+        var killed = directory[$"killed-{Guid.NewGuid():n}"];
+        TemporaryDirectory.Copy(directory[name], killed);
+        File.SetUnixFileMode(killed, Disk.OwnerOnly);
+        return killed;
     }
 }

@@ -1,27 +1,34 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
-using Store.State;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Testing.Model;
 
-/// <summary>The part of the model that covers reads.</summary>
-public sealed partial class ModelStore
+/// <summary>Evaluates a range request on the keys of one revision.</summary>
+static class ModelRange
 {
-    public ModelResult Range(RangeRequest request) =>
-        ValidateRevision(request.Revision) is not StoreError.None and var error ? Failed(error) : Ok(Read(request));
-
-    StoreError ValidateRevision(long revision) =>
-        revision > Revision ? StoreError.FutureRevision
-        : revision > 0 && revision < Compacted ? StoreError.Compacted
-        : StoreError.None;
-
-    RangeResponse Read(RangeRequest request)
+    public static List<KeyValue> Select(
+        ImmutableSortedDictionary<string, KeyValue> state,
+        ByteString key,
+        ByteString end
+    )
     {
-        var inRange = Select(request.Revision <= 0 ? Live : At(request.Revision), request.Key, request.RangeEnd);
-        var response = new RangeResponse { Header = Header, Count = inRange.Count };
+        var first = key.ToStringUtf8();
+        var rows = state.SkipWhile(row => string.CompareOrdinal(row.Key, first) < 0);
+        return [.. rows.TakeWhile(row => ModelStore.InRange(row.Key, key, end)).Select(row => row.Value)];
+    }
+
+    public static RangeResponse Read(
+        RangeRequest request,
+        ImmutableSortedDictionary<string, KeyValue> keys,
+        ResponseHeader header
+    )
+    {
+        var inRange = Select(keys, request.Key, request.RangeEnd);
+        var response = new RangeResponse { Header = header, Count = inRange.Count };
         if (request.CountOnly)
             return response;
         var found = Sorted(inRange.FindAll(kv => PassesFilters(kv, request)), request);

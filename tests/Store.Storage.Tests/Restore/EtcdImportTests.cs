@@ -6,8 +6,8 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <content>Tests the import of a data directory that etcdutl restored.</content>
-public sealed partial class SnapshotRestoreTests
+/// <summary>Tests the import of a data directory that etcdutl restored.</summary>
+public sealed class EtcdImportTests : IDisposable
 {
     const string EtcdSegment = "0000000000000000-0000000000000000.wal";
 
@@ -22,6 +22,12 @@ public sealed partial class SnapshotRestoreTests
 
     static readonly DataOwner EtcdIdentity = new(0x161547639b0c451f, new(0x1a6f1dac6322dba0));
 
+    readonly TemporaryDirectory directory = new();
+
+    string Snapshot => directory["snapshot.db"];
+
+    public void Dispose() => directory.Dispose();
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -30,7 +36,7 @@ public sealed partial class SnapshotRestoreTests
         bool separateWal
     )
     {
-        Save(appendHash: false);
+        SampleSnapshot.Save(Snapshot, appendHash: false);
         var crashes = new List<string>();
         var (root, last) = (directory["running"], "");
         WriteEtcdDirectory(root, separateWal);
@@ -96,7 +102,7 @@ public sealed partial class SnapshotRestoreTests
         EtcdImport.Run(
             $"{root}/data",
             separateWal ? $"{root}/wal" : null,
-            _ => BootstrapRequest(),
+            _ => SampleSnapshot.BootstrapRequest(),
             TimeProvider.System
         );
 

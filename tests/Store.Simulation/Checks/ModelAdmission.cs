@@ -1,0 +1,69 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+using Store.State;
+using Store.State.Auth;
+using Store.State.Mvcc;
+
+namespace Store.Simulation;
+
+/// <summary>Decides whether the model accepts a command of a user of <see cref="TenantWorkload"/>.</summary>
+sealed class ModelAdmission(ModelStore store, ModelTenants tenants, ModelUsage usage)
+{
+    /// <summary>Checks the fence, the permissions and the quota for a command of a user other than root.</summary>
+    public StoreError Admit(Command command, Revision? lacksSpaceAt)
+    {
+        var owner = tenants.All.Find(each => each.Id == store.Leases.GetValueOrDefault(command.LeaseRevoke?.ID ?? 0));
+        if (owner?.Operation?.State is TenantState.Receiving or TenantState.Moved)
+            return StoreError.TenantUnavailable;
+        if (command.Username is "" or AuthView.Root)
+            return StoreError.None;
+        var tenant = tenants.Of(command.Username);
+        return tenant?.Operation is not null ? StoreError.TenantUnavailable
+            : !IsPermitted(command, tenant) ? StoreError.PermissionDenied
+            : tenant is null || FitsQuota(command, tenant, usage.FreedBy(lacksSpaceAt, tenant)) ? StoreError.None
+            : RejectForQuota();
+    }
+
+    bool IsPermitted(Command command, ModelTenant? tenant)
+    {
+        var key = command.Put?.Key ?? command.DeleteRange?.Key ?? command.Txn?.Compare[0].Key;
+        var lease = command.Put?.Lease ?? command.LeaseRevoke?.ID ?? 0;
+        if (store.Leases.TryGetValue(lease, out var owner) && owner != (tenant?.Id ?? 0))
+            return false;
+        if (tenant is not null)
+            return key is null || key.Span.StartsWith(tenant.Prefix.Span);
+        return command.Username switch
+        {
+            TenantWorkload.RoleUser => command.Compaction is null,
+            // The range of a deletion always includes the role's prefix.
+            TenantWorkload.SharedUser => command.DeleteRange is not { RangeEnd.IsEmpty: false }
+                || tenants.Of(TenantWorkload.RoleUser) is null,
+            _ => false,
+        };
+    }
+
+    bool FitsQuota(Command command, ModelTenant tenant, long unreleased)
+    {
+        var (used, margin) = (usage.Recount(tenant).Bytes + unreleased, tenant.Quota + tenant.Quota / 10);
+        if (command.LeaseGrant is not null)
+            return used + ModelUsage.RowCost <= margin;
+        if ((command.Put ?? SelectedPut(command.Txn)) is not { } put)
+            return true;
+        var old = store.Live.GetValueOrDefault(put.Key.ToStringUtf8());
+        var growth = ModelUsage.Cost(put.Key, put.Value) - (old is null ? 0 : ModelUsage.Cost(old.Key, old.Value));
+        return growth <= 0 || used + growth <= (old is null ? tenant.Quota : margin);
+    }
+
+    PutRequest? SelectedPut(TxnRequest? txn) =>
+        txn?.Compare is [var compare]
+        && (store.Live.GetValueOrDefault(compare.Key.ToStringUtf8())?.ModRevision ?? 0) == compare.ModRevision
+            ? txn.Success.Select(operation => operation.RequestPut).SingleOrDefault(put => put is not null)
+            : null;
+
+    StoreError RejectForQuota()
+    {
+        tenants.Report = tenants.Report with { QuotaRejections = tenants.Report.QuotaRejections + 1 };
+        return StoreError.NoSpace;
+    }
+}
