@@ -1,3 +1,6 @@
+using Grpc.Core;
+using Store.Client;
+
 namespace Store.Agent;
 
 /// <summary>The reason why a backup operation or a request to the backup target failed.</summary>
@@ -57,10 +60,18 @@ public sealed class BackupException(BackupFailure failure, string message, Excep
     /// </summary>
     public bool IsTemporarilyUnreadable { get; init; }
 
-    /// <summary>
-    /// Returns <paramref name="e"/> if it is a <see cref="BackupException"/>, and otherwise wraps it as a
-    /// <see cref="BackupFailure.Fault"/>.
-    /// </summary>
+    /// <summary>Classifies any exception. An unexpected one becomes a <see cref="BackupFailure.Fault"/>.</summary>
     internal static BackupException From(Exception e) =>
-        e as BackupException ?? new(BackupFailure.Fault, $"{e.GetType().Name}: {e.Message}", e);
+        e switch
+        {
+            BackupException known => known,
+            ClientException { IsUnreadableFile: true } => new(BackupFailure.Misconfigured, e.Message, e.InnerException),
+            ClientException { Code: StatusCode.Unimplemented } => new(
+                BackupFailure.Member,
+                $"{e.Message}; the agent requires a StoreCluster member and does not work with etcd",
+                e.InnerException
+            ),
+            ClientException => new(BackupFailure.Member, e.Message, e.InnerException),
+            _ => new(BackupFailure.Fault, $"{e.GetType().Name}: {e.Message}", e),
+        };
 }

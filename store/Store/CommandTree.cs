@@ -1,4 +1,9 @@
 using System.CommandLine;
+using Store.Cli.Keys;
+using Store.Cli.LocalConsole;
+using Store.Cli.Options;
+using Store.Cli.Standby;
+using Store.Cli.Tenants;
 using Store.Commands;
 using Store.Commands.Agent;
 using Store.Commands.Completion;
@@ -10,9 +15,6 @@ using Store.Commands.Recover;
 using Store.Commands.Salvage;
 using Store.Commands.Snapshots;
 using Store.Config;
-using Store.History.Cli;
-using Store.History.Cli.Standby;
-using Store.History.Cli.Tenants;
 using Store.Node.Versioning;
 
 namespace Store;
@@ -52,6 +54,7 @@ static class CommandTree
             SnapshotCommand.Create(),
             AgentCommand.Create(),
             .. HistoryCommands.Create(),
+            ConsoleCommand.Create(),
             TenantCommands.Create(),
             StandbyCommands.Create(),
             DebugCommand.Create(),

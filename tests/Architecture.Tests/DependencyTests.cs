@@ -14,6 +14,7 @@ public sealed class DependencyTests
         // Store.Tls contains the only TLS client and certificate validator. It does not depend on ASP.NET Core, so that
         // the kubectl plugin can use it.
         ["Store.Tls"] = [],
+        ["Store.Client"] = ["Store.Protocol", "Store.Tls"],
         ["Store.Raft"] = [],
         ["Store.State"] = ["Store.Raft", "Store.Protocol"],
         ["Store.Storage"] = ["Store.State", "Store.Raft"],
@@ -22,14 +23,15 @@ public sealed class DependencyTests
         ["Store.Node"] = ["Store.Net", "Store.Storage"],
         ["Store.Rpc"] = ["Store.Node"],
         ["Store.Api"] = ["Store.Rpc"],
-        ["Store.History"] = ["Store.Api", "Store.Agent"],
-        ["Store.Agent"] = ["Store.Protocol", "Store.Storage", "Store.Telemetry", "Store.Tls"],
+        ["Store.History"] = ["Store.Api"],
+        ["Store.Agent"] = ["Store.Client", "Store.Protocol", "Store.Storage", "Store.Telemetry", "Store.Tls"],
         ["Store.Replication"] = ["Store.Api", "Store.Agent"],
-        ["Store"] = ["Store.History", "Store.Replication"],
+        ["Store.Cli"] = ["Store.Agent", "Store.Client", "Store.History"],
+        ["Store"] = ["Store.Cli", "Store.Replication"],
         ["Operator.Api"] = [],
         ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
         ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],
-        ["Operator.Cli"] = ["Operator.Core", "Store.Tls"],
+        ["Operator.Cli"] = ["Operator.Core", "Store.Client", "Store.Tls"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication", "Testing"],
         ["Store.Fuzz"] = ["Store", "Testing"],
     };
@@ -74,6 +76,15 @@ public sealed class DependencyTests
 
     [Fact]
     public void The_Raft_core_has_no_package_references() => Assert.Empty(Project.All["Store.Raft"].Packages);
+
+    /// <summary>The kubectl plugin contains the client, and must not contain a web server or a database.</summary>
+    [Fact]
+    public void The_client_references_only_client_libraries()
+    {
+        var client = Project.All["Store.Client"];
+        Assert.Empty(client.Packages.Except(["DnsClient", "Grpc.Net.Client"]));
+        Assert.Empty(System.Xml.Linq.XDocument.Load(client.Path).Descendants("FrameworkReference"));
+    }
 
     [Fact]
     public void The_operator_core_references_only_the_allowed_packages()

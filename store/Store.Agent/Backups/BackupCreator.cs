@@ -15,7 +15,7 @@ namespace Store.Agent.Backups;
 /// </summary>
 /// <param name="fullRateLimit">The rate limit for full backups in bytes per second, or 0 for no limit.</param>
 public sealed class BackupCreator(
-    MemberClient member,
+    LocalMember member,
     BackupWriter writer,
     ScratchSpace scratch,
     long fullRateLimit,

@@ -2,6 +2,7 @@ using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Targets;
+using Store.Client;
 
 namespace Store.Agent.Backups;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Store.Agent.Format;
 using Store.Agent.Targets;
+using Store.Client;
 
 namespace Store.Agent.Catalog;
 

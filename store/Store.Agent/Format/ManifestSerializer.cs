@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Store.Client;
 
 namespace Store.Agent.Format;
 

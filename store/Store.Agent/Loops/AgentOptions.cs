@@ -1,7 +1,7 @@
 using Store.Agent.Backups;
 using Store.Agent.Catalog;
-using Store.Agent.Members;
 using Store.Agent.Targets;
+using Store.Client;
 
 namespace Store.Agent.Loops;
 

@@ -42,7 +42,7 @@ sealed class AgentServices : IDisposable
 
     public string Location => target.Location;
 
-    public MemberClient Member { get; }
+    public LocalMember Member { get; }
 
     public BackupCatalog Catalog { get; }
 

@@ -31,7 +31,7 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
             var wait = TimeSpan.Zero;
             try
             {
-                await services.Member.InvokeAsync(
+                await services.Member.Connection.InvokeAsync(
                     (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
                     stopping
                 );

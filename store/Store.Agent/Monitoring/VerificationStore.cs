@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Store.Agent.Format;
 using Store.Agent.Targets;
 using Store.Agent.Verification;
+using Store.Client;
 
 namespace Store.Agent.Monitoring;
 

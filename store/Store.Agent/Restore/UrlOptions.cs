@@ -1,5 +1,6 @@
 using System.Net;
 using Store.Agent.Targets;
+using Store.Client;
 using Store.Tls;
 
 namespace Store.Agent.Restore;

@@ -7,9 +7,8 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Store.Agent.Members;
 using Store.Agent.Monitoring;
-using Store.Agent.Targets;
+using Store.Client;
 using Store.Tls;
 
 namespace Store.Agent.Startup;

@@ -1,3 +1,5 @@
+using Store.Client;
+
 namespace Store.Agent.Targets;
 
 /// <summary>An entry in an object listing.</summary>

@@ -1,7 +1,5 @@
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
-using Store.Tls;
+using Store.Client;
 
 namespace Store.Agent.Targets;
 
@@ -17,8 +15,6 @@ namespace Store.Agent.Targets;
 /// </param>
 sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, string? hostAdvice = null)
 {
-    const int MaxReportedHosts = 5;
-
     /// <summary>
     /// Returns a message suffix that suggests a URL scheme, or an empty string if the endpoint already uses it. An
     /// HTTPS server closes the connection or responds with status 400 when it receives a plaintext request.
@@ -37,51 +33,8 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
             AllowAutoRedirect = false,
             ConnectTimeout = connectTimeout,
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),
-            SslOptions = SslOptions(insecureSkipVerify: false),
+            SslOptions = new ServerTrust(caFile, caAdvice, hostAdvice).SslOptions(insecureSkipVerify: false),
         };
-
-    /// <summary>
-    /// Creates the TLS options. An invalid certificate fails the handshake with a <see cref="BackupException"/> that
-    /// explains the reason.
-    /// </summary>
-    public SslClientAuthenticationOptions SslOptions(bool insecureSkipVerify) =>
-        TlsClient.Options(
-            certificate: null,
-            caFile is null || insecureSkipVerify ? null : () => CertificateFiles.ReadCACertificates(caFile),
-            server =>
-                server.IsValid || insecureSkipVerify
-                    ? true
-                    : throw new BackupException(
-                        BackupFailure.Unreachable,
-                        $"the certificate of {server.Host} {Explain(server)}"
-                    )
-        );
-
-    string Explain(ServerCertificate server) =>
-        server switch
-        {
-            { MatchesHost: false } => $"is valid only for {HostsOf(server.Certificate)};"
-                + $" {hostAdvice ?? "use a host name that matches the certificate"}",
-            { Chain.Error: not ChainError.Untrusted } => $"is invalid: {server.Chain.Reason}",
-            _ when caFile is null =>
-                $"is signed by {server.Issuer}, which is not in the system trust store; {caAdvice}",
-            _ => $"is signed by {server.Issuer}, which is not in {caFile}; add the CA to that file, or configure the"
-                + $" server to send its intermediate certificates",
-        };
-
-    static string HostsOf(X509Certificate2 certificate)
-    {
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().ToList();
-        return string.Join(
-            ", ",
-            names
-                .SelectMany(name => name.EnumerateDnsNames())
-                .Select(UntrustedText.Name)
-                .Concat(names.SelectMany(name => name.EnumerateIPAddresses()).Select(address => address.ToString()))
-                .DefaultIfEmpty("an empty list of hosts")
-                .Take(MaxReportedHosts)
-        );
-    }
 
     /// <summary>Classifies and describes a connection failure. Returns <c>null</c> for any other exception.</summary>
     public (BackupFailure Failure, string Message)? FailureOf(Exception e)
@@ -92,6 +45,8 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
         // A handshake error is wrapped in other exceptions and may itself wrap its cause.
         if (causes.OfType<BackupException>().FirstOrDefault() is { } known)
             return (known.Failure, known.Message);
+        if (causes.OfType<ClientException>().FirstOrDefault() is { } tls)
+            return (tls.IsUnreadableFile ? BackupFailure.Misconfigured : BackupFailure.Unreachable, tls.Message);
         if (causes.Exists(cause => cause is TimeoutException))
             return (BackupFailure.Unreachable, "the connection timed out; check the address and any firewall rules");
         if (causes.Find(cause => cause is HttpRequestException or IOException) is not { } failure)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Store.Node.Replication;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;

@@ -21,7 +21,7 @@ public enum ValueDisplay
 }
 
 /// <summary>Converts the values in a response of the history service for display, in place.</summary>
-static class DisplayValues
+public static class DisplayValues
 {
     /// <summary>
     /// The maximum number of nodes in the other side of a change. It is decoded only to mark the changed entries, and

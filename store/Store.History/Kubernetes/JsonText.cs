@@ -8,7 +8,7 @@ namespace Store.History.Kubernetes;
 /// surrogates later, and throws <see cref="InvalidOperationException"/> when the affected string or property name is
 /// first used.
 /// </summary>
-static class JsonText
+public static class JsonText
 {
     /// <summary>Returns whether the bytes are a single JSON value in which every string can be decoded.</summary>
     public static bool IsValid(ReadOnlySpan<byte> json)

@@ -9,7 +9,7 @@ using Store.State.Engine;
 namespace Store.History.Kubernetes;
 
 /// <summary>Whether an object contains protobuf fields that are not in the schema.</summary>
-enum UnknownFields
+public enum UnknownFields
 {
     None,
 

@@ -10,7 +10,7 @@ namespace Store.History.Kubernetes;
 /// Encodes the result of <see cref="KubernetesObject.ReadLossless"/> as protobuf again. JSON cannot express a field
 /// whose name is unknown, so this is the only way to send an object from a newer Kubernetes version without loss.
 /// </summary>
-static class KubernetesEncoder
+public static class KubernetesEncoder
 {
     public const string ContentType = "application/vnd.kubernetes.protobuf";
 

@@ -10,7 +10,7 @@ namespace Store.History.Kubernetes;
 /// <summary>
 /// Decodes a value that Kubernetes stored as protobuf or JSON into the object that the API server would serve.
 /// </summary>
-static class KubernetesObject
+public static class KubernetesObject
 {
     /// <summary>
     /// The name prefix for fields that are not in <see cref="KubernetesSchema"/>. The resulting names cannot collide

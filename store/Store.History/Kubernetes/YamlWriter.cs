@@ -9,7 +9,7 @@ using YamlDotNet.Core.Events;
 namespace Store.History.Kubernetes;
 
 /// <summary>Writes a Kubernetes object as block-style YAML of bounded length.</summary>
-static class YamlWriter
+public static class YamlWriter
 {
     /// <summary>
     /// The length limit for CLI commands. Indentation and escapes can make the text 100 times larger than the value.

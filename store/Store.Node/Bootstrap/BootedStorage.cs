@@ -14,7 +14,6 @@ using Store.Storage.Data;
 using Store.Storage.Engine;
 using Store.Storage.Restore;
 using Store.Storage.Wal;
-using Store.Telemetry.Logging;
 
 namespace Store.Node.Bootstrap;
 

@@ -2,12 +2,12 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
 using Store.Node.Replication;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft.Hosting;
 using Store.State;
 using Store.State.Mvcc;
-using Store.Telemetry.Logging;
 
 namespace Store.Node.Maintenance;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
+using Store.Protocol;
 using Store.Storage.Engine;
 using Store.Storage.Wal;
-using Store.Telemetry.Logging;
 using Store.Telemetry.Metrics;
 
 namespace Store.Node.Persistence;

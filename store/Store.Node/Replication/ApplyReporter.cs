@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State.StateMachines;
-using Store.Telemetry.Logging;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Replication;

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
+using Store.Protocol;
 using Store.State;
-using Store.Telemetry.Logging;
 using Store.Telemetry.Throttling;
 
 namespace Store.Node.Replication;

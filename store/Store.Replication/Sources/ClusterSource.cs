@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Grpc.Core;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using static Store.Protocol.Replication.ReplicationSource;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Agent.Members;
 using Store.Agent.Scratch;
+using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;

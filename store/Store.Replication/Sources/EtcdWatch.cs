@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Replication;

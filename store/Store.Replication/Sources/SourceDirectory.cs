@@ -1,5 +1,5 @@
-using Store.Agent.Members;
 using Store.Agent.Scratch;
+using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 
@@ -53,7 +53,14 @@ public sealed class SourceDirectory : IDisposable
                 "the source's credentials have only one of tls.crt and tls.key; provide both or neither"
             );
         var user = Find("username") is { } file ? File.ReadAllText(file).Trim() : "root";
-        return new(url, Find("ca.crt"), cert, key, password is null ? null : user, password);
+        return new MemberOptions(url)
+        {
+            CAFile = Find("ca.crt"),
+            CertFile = cert,
+            KeyFile = key,
+            User = password is null ? null : user,
+            PasswordFile = password,
+        };
     }
 
     public void Dispose()

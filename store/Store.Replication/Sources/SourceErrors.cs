@@ -2,7 +2,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Store.Agent;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 
@@ -22,7 +22,7 @@ public static class SourceErrors
         };
 
     internal static bool IsExpected(Exception failure) =>
-        failure is RpcException or BackupException or IOException or HttpRequestException;
+        failure is RpcException or ClientException or IOException or HttpRequestException;
 
     internal static StatusCode? CodeOf(Exception failure) => RpcOf(failure)?.StatusCode;
 
@@ -35,12 +35,12 @@ public static class SourceErrors
         // Stored credentials are written to temporary files. Omit their directory, which means nothing to the user.
         if (member.CAFile is { } file)
             detail = detail.Replace(file, Path.GetFileName(file), StringComparison.Ordinal);
-        if (rpc is null && failure is BackupException)
+        if (rpc is null && failure is ClientException)
             return Denied(SourceFailure.CredentialsInvalid, $"cannot use the credentials for {host}: {detail}");
         return (rpc is null ? failure : rpc.Status.DebugException)?.GetBaseException() switch
         {
             // In TLS 1.3, the server rejects a client certificate after the handshake, with an alert.
-            AuthenticationException or CryptographicException or BackupException => Denied(
+            AuthenticationException or CryptographicException or ClientException => Denied(
                 SourceFailure.CertificateRejected,
                 $"the TLS handshake with {host} failed ({detail}); check ca.crt, tls.crt and tls.key"
             ),

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Store.Agent;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 
@@ -79,7 +79,7 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
         catch (Exception e)
         {
             files?.Dispose();
-            if (e is BackupException or IOException or UnauthorizedAccessException)
+            if (e is BackupException or ClientException or IOException or UnauthorizedAccessException)
                 throw new ReplicationException(ProblemReason.AccessDenied, $"cannot open the source: {e.Message}", e);
             throw;
         }

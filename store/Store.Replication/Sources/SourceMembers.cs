@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Replication;
 
 namespace Store.Replication.Sources;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Store.Node.Replication;
-using Store.Telemetry.Logging;
+using Store.Protocol;
 
 namespace Store.Rpc.SlowLog;
 

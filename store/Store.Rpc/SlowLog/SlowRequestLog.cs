@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.Telemetry.Logging;
 using Store.Telemetry.Throttling;
 

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Store.Agent;
+using Store.Client;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
@@ -65,6 +66,7 @@ static class CommandInvoker
                         or StorageException
                         or StateFormatException
                         or BackupException
+                        or ClientException
             )
         {
             return Fail(parsed, e.Message);

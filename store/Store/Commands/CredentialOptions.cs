@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands;
 
@@ -29,13 +29,13 @@ static class CredentialOptions
             throw new ConfigurationException("--cert and --key must be specified together");
         if (parsed.IsSpecified(User) != parsed.IsSpecified(PasswordFile))
             throw new ConfigurationException("--user and --password-file must be specified together");
-        return new(
-            endpoint,
-            parsed.GetValue(CAFile),
-            parsed.GetValue(CertFile),
-            parsed.GetValue(KeyFile),
-            parsed.GetValue(User),
-            parsed.GetValue(PasswordFile)
-        );
+        return new MemberOptions(endpoint)
+        {
+            CAFile = parsed.GetValue(CAFile),
+            CertFile = parsed.GetValue(CertFile),
+            KeyFile = parsed.GetValue(KeyFile),
+            User = parsed.GetValue(User),
+            PasswordFile = parsed.GetValue(PasswordFile),
+        };
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Options;
 using Store.Config;
 
 namespace Store.Commands;

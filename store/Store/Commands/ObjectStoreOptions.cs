@@ -2,7 +2,7 @@ using System.CommandLine;
 using Store.Agent;
 using Store.Agent.Targets;
 using Store.Protocol;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands;
 

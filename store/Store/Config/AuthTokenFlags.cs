@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Store.Api.Tokens;
 using Store.Protocol;
-using Store.Telemetry.Logging;
 using static Store.Config.Flag;
 
 namespace Store.Config;

@@ -1,6 +1,5 @@
 using Store.Node.Configuration;
 using Store.Protocol;
-using Store.Telemetry.Logging;
 using static Store.Config.Flag;
 
 namespace Store.Config;

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Store.Node.Replication;
+using Store.Protocol;
 using Store.Rpc.Http;
 using Store.Rpc.SlowLog;
-using Store.Telemetry.Logging;
 
 namespace Store.Debugging;
 

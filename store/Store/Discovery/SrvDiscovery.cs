@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Store.Client;
 using Store.Node.Bootstrap;
 using Store.Node.Configuration;
 using Store.Node.Peers;

@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Node.Replication;
+using Store.Protocol;
 using Store.Rpc.Wire;
 using Store.State;
-using Store.Telemetry.Logging;
 
 namespace Store.Startup;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Client;
 using Store.Config;
 using Store.Discovery;
 using Store.Node;

@@ -3,7 +3,7 @@ using Store.Config;
 using Store.Discovery;
 using Store.Node.Configuration;
 using Store.Node.Versioning;
-using Store.Telemetry.Logging;
+using Store.Protocol;
 
 namespace Store.Startup;
 

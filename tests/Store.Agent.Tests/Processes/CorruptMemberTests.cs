@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -25,7 +26,7 @@ public sealed class CorruptMemberTests
         await FillAsync(member);
         CorruptLargestTable(member);
 
-        using var client = new MemberClient(new(new(member.ClientUrl), null, null, null, null, null));
+        using var client = new LocalMember(new MemberOptions(new Uri(member.ClientUrl)));
         var failure = await Assert.ThrowsAsync<BackupException>(async () =>
         {
             using var copy = await client.CopyAsync(afterRevision, afterRevision == 0, false, 0, Cancellation);

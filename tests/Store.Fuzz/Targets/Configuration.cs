@@ -1,5 +1,5 @@
+using Store.Client;
 using Store.Config;
-using Store.History.Cli;
 
 namespace Store.Fuzz;
 

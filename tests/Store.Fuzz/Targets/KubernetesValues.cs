@@ -1,6 +1,6 @@
 using Google.Protobuf;
+using Store.Cli.KubernetesRestore;
 using Store.History.Kubernetes;
-using Store.History.KubernetesRestore;
 using Store.State.History;
 
 namespace Store.Fuzz;

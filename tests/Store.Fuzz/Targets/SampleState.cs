@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.History.Cli;
+using Store.Cli.Output;
 using Store.Protocol.Replicated;
 using Store.Raft.Log;
 using Store.State.Engine;
@@ -90,7 +90,7 @@ static class SampleState
         _ = history.Find(new() { AgeMs = 1 }, out _);
         var wanted = new ChangeQuery(Everything.Memory, Everything.Memory, default, RowId.None, 100, false, false);
         foreach (var change in history.Changes(wanted, out _, out _))
-            _ = PointInTimeSyntax.Format(change.TimeMs);
+            _ = TimeFormat.Format(change.TimeMs);
         _ = history.Difference(Everything, Everything, new(history.Oldest.Revision), view.Revision, false).Count();
         _ = EtcdBackend.Buckets(pinned).Sum(bucket => bucket.Pairs.Count());
     }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Node.Configuration;
+using Store.Protocol;
 using Store.Telemetry.Logging;
 using Xunit;
 

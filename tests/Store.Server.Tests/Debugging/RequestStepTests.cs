@@ -7,7 +7,6 @@ using Store.Node.Clocks;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft.Log;
-using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Xunit;
 
@@ -53,7 +52,7 @@ public sealed class RequestStepTests
     [Fact]
     public void A_read_that_was_queued_reports_waiting_for_flow_control()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Range", Client.Anonymous, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Range", Rpc.FlowControl.Client.Anonymous, At(0));
         request.Enter(RequestSteps.FlowControlWait, At(0));
         request.Enter(RequestSteps.WaitingForLeader, At(300));
         request.Enter(RequestSteps.Reading, At(301));
@@ -67,7 +66,7 @@ public sealed class RequestStepTests
     [Fact]
     public void Time_spent_on_a_slowly_arriving_message_is_reported_as_receiving()
     {
-        var request = new RunningRequests().Enter("/etcdserverpb.KV/Txn", Client.Anonymous, At(0));
+        var request = new RunningRequests().Enter("/etcdserverpb.KV/Txn", Rpc.FlowControl.Client.Anonymous, At(0));
         Assert.Equal(RequestSteps.Receiving, request.Step);
         request.Enter(RequestSteps.Working, At(5_000));
         request.Enter(RequestSteps.WaitingForLeader, At(5_000));
@@ -256,7 +255,7 @@ public sealed class RequestStepTests
         var last = new Segment(message.AsMemory(3), first);
         var request = new RunningRequests().Enter(
             "/etcdserverpb.KV/Put",
-            Client.Anonymous,
+            Rpc.FlowControl.Client.Anonymous,
             At(0),
             RequestKey.FromFirstField
         );
@@ -304,7 +303,7 @@ public sealed class RequestStepTests
     {
         var request = new RunningRequests().Enter(
             "/etcdserverpb.KV/Put",
-            Client.Anonymous,
+            Rpc.FlowControl.Client.Anonymous,
             At(0),
             RequestKey.FromFirstField
         );
@@ -316,7 +315,7 @@ public sealed class RequestStepTests
     {
         var request = new RunningRequests().Enter(
             path,
-            Client.Anonymous,
+            Rpc.FlowControl.Client.Anonymous,
             At(0),
             MethodRows.Table.Find(path)!.SlowLogKey
         );

@@ -1,4 +1,3 @@
-using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Xunit;
 
@@ -10,9 +9,9 @@ public sealed class RunningRequestTests
     public void In_flight_requests_are_listed_oldest_first_and_completed_requests_are_omitted()
     {
         var running = new RunningRequests();
-        running.Enter("/young", Client.Anonymous, 3_000_000_000);
-        var ended = running.Enter("/ended", Client.Anonymous, 2_000_000_000);
-        running.Enter("/old", Client.Anonymous, 1_000_000_000);
+        running.Enter("/young", Rpc.FlowControl.Client.Anonymous, 3_000_000_000);
+        var ended = running.Enter("/ended", Rpc.FlowControl.Client.Anonymous, 2_000_000_000);
+        running.Enter("/old", Rpc.FlowControl.Client.Anonymous, 1_000_000_000);
         ended.End();
         Assert.Equal(["/old", "/young"], Methods(running));
     }
@@ -23,7 +22,7 @@ public sealed class RunningRequestTests
         var running = new RunningRequests();
         var all = Enumerable
             .Range(0, RunningRequests.MaxListedRequests + 10)
-            .Select(i => running.Enter("/a", Client.Anonymous, i + 1))
+            .Select(i => running.Enter("/a", Rpc.FlowControl.Client.Anonymous, i + 1))
             .ToList();
         Assert.Equal(RunningRequests.MaxListedRequests, Methods(running).Count());
         all.ForEach(request => request.End());
@@ -36,7 +35,7 @@ public sealed class RunningRequestTests
         var running = new RunningRequests();
         await Parallel.ForAsync(0, 100_000, TestContext.Current.CancellationToken, async (i, _) =>
         {
-            var request = running.Enter("/a", Client.Anonymous, i + 1);
+            var request = running.Enter("/a", Rpc.FlowControl.Client.Anonymous, i + 1);
             if (i % 100 == 0)
                 await Task.Yield();
             Assert.Equal(i + 1, request.Started);

@@ -4,9 +4,9 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.SlowLog;
-using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Net.Client;
+using Store.Client;
 using Store.Config;
 using Store.Discovery;
 using Store.Node.Bootstrap;

@@ -53,7 +53,7 @@ public sealed class BackpressureReaderTests : IDisposable
     [Fact]
     public async Task A_burst_of_requests_is_left_unread_while_other_clients_are_active()
     {
-        Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
+        Assert.True(requests.TryAcquire(new Rpc.FlowControl.Client("other"), 1, out _));
         Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var consumed = 0;
@@ -104,7 +104,7 @@ public sealed class BackpressureReaderTests : IDisposable
     [Fact]
     public async Task Bytes_that_were_already_counted_are_delivered_even_without_free_capacity()
     {
-        Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
+        Assert.True(requests.TryAcquire(new Rpc.FlowControl.Client("other"), 1, out _));
         Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var first = await input.ReadAsync(TestContext.Current.CancellationToken);

@@ -30,7 +30,7 @@ public sealed class ClientMemoryTests
     [Fact]
     public async Task Exceeding_the_limit_closes_the_largest_connection_of_the_largest_client()
     {
-        var (greedy, closed) = (new Client("greedy"), new TaskCompletionSource());
+        var (greedy, closed) = (new Rpc.FlowControl.Client("greedy"), new TaskCompletionSource());
         Connect(new("other")).Add(6 * MiB);
         Connect(greedy, closed.SetResult).AddBuffer(5 * MiB, BufferUse.Request);
         Connect(greedy).Add(3 * MiB);
@@ -62,11 +62,11 @@ public sealed class ClientMemoryTests
     [Fact]
     public void The_memory_of_a_connection_moves_to_the_user_who_authenticates_on_it()
     {
-        var address = new Client("address");
+        var address = new Rpc.FlowControl.Client("address");
         var owner = address;
         using var connection = new ConnectionMemory(memory, () => owner, _ => { });
         connection.AddBuffer(MiB, BufferUse.Request);
-        owner = new Client("user");
+        owner = new Rpc.FlowControl.Client("user");
         connection.Add(MiB);
         Assert.Equal((0, 0), (address.ChargedBytes, address.UnreservedBytes));
         Assert.Equal((2 * MiB, MiB, 2 * MiB), (owner.ChargedBytes, owner.UnreservedBytes, memory.Bytes));
@@ -97,7 +97,7 @@ public sealed class ClientMemoryTests
     [Fact]
     public void Calls_that_outlive_their_connection_count_until_they_complete()
     {
-        var client = new Client("reconnecting");
+        var client = new Rpc.FlowControl.Client("reconnecting");
         var first = Connect(client);
         first.Add(13 * MiB);
         first.Dispose();
@@ -107,5 +107,6 @@ public sealed class ClientMemoryTests
         Assert.Equal((0, 0), (memory.Bytes, client.ChargedBytes));
     }
 
-    ConnectionMemory Connect(Client client, Action? closed = null) => new(memory, () => client, _ => closed?.Invoke());
+    ConnectionMemory Connect(Rpc.FlowControl.Client client, Action? closed = null) =>
+        new(memory, () => client, _ => closed?.Invoke());
 }

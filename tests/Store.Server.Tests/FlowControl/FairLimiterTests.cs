@@ -6,7 +6,7 @@ namespace Store.Server.Tests;
 
 public class FairLimiterTests
 {
-    readonly Client client = new("test");
+    readonly Rpc.FlowControl.Client client = new("test");
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -29,7 +29,7 @@ public sealed class PinnedViewLimitTests
     [Fact]
     public void The_client_with_the_most_reads_loses_one()
     {
-        var (limit, noisy) = (new PinnedViewLimit(maxBytes: 3 * IndexBytes), new Client("noisy"));
+        var (limit, noisy) = (new PinnedViewLimit(maxBytes: 3 * IndexBytes), new Rpc.FlowControl.Client("noisy"));
         foreach (var n in Enumerable.Range(0, 6))
             limit.Add(() => (100_000 * n, IndexBytes), () => aborted.Add(n), n == 1 ? new("quiet") : noisy);
         Assert.Equal([2, 3], aborted);

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Store.History.Connections;
-using Store.History.LocalConsole;
+using Store.Cli.Connections;
+using Store.Cli.LocalConsole;
 using Xunit;
 using static Store.Server.Tests.StoredObjects;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using Store.Cli.KubernetesApi;
+using Store.Cli.KubernetesRestore;
 using Store.History.Kubernetes;
-using Store.History.KubernetesApi;
-using Store.History.KubernetesRestore;
 using Store.Protocol.Mvccpb;
 using Store.State.History;
 using Xunit;

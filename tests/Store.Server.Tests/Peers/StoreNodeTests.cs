@@ -11,7 +11,6 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Membership;
-using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
 using Store.State.Leases;
@@ -83,7 +82,7 @@ public sealed class StoreNodeTests
         List<Task<Reply>> replies = [];
         for (var i = 0; i < 2; i++)
         {
-            var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Client.Anonymous, 1);
+            var request = new RunningRequests().Enter("/etcdserverpb.KV/Put", Rpc.FlowControl.Client.Anonymous, 1);
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}") };
             replies.Add(loop.ProposeAsync(new() { Put = put }, request));
             requests.Add(request);

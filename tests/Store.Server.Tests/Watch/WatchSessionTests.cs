@@ -111,7 +111,7 @@ public sealed class WatchSessionTests
     public async Task Large_queued_requests_from_a_slow_client_count_toward_its_watcher_memory_limit()
     {
         const int KeyBytes = 1 << 20;
-        var client = new Client("one");
+        var client = new Rpc.FlowControl.Client("one");
         // Watchers may use 7/16 of the connection's memory limit (half of seven eighths).
         using var account = new ConnectionMemory(new(19 * KeyBytes), () => client, _ => { });
         await using (var session = new RunningSession(history.Feed, account: account))

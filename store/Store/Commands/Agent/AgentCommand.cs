@@ -8,7 +8,7 @@ using Store.Node.Versioning;
 using Store.Protocol;
 using Store.Startup;
 using Store.Telemetry.Logging;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Agent;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Store.Net.Listeners;
 using Store.Protocol;
-using Store.Telemetry.Logging;
 
 namespace Store.Commands.Debugging;
 

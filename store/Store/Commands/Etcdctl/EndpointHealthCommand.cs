@@ -4,12 +4,11 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Store.Agent;
-using Store.Agent.Members;
-using Store.History.Connections;
+using Store.Cli.Connections;
+using Store.Cli.Options;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
-using Store.Telemetry.Logging;
 
 namespace Store.Commands.Etcdctl;
 
@@ -77,7 +76,7 @@ static class EndpointHealthCommand
             );
             return [.. list.Members.SelectMany(one => one.ClientURLs)];
         }
-        catch (Exception exception) when (exception is BackupException or OperationCanceledException)
+        catch (Exception exception) when (exception is ClientException or OperationCanceledException)
         {
             throw new ConfigurationException(
                 $"failed to fetch endpoints from etcd cluster member list: {Describe(exception)}"
@@ -94,7 +93,7 @@ static class EndpointHealthCommand
             using var member = new MemberClient(ConnectionOptions.Read(parsed, endpoint));
             failure = await ReadAsync(member, deadline) ?? await AlarmsAsync(member, deadline);
         }
-        catch (BackupException exception)
+        catch (ClientException exception)
         {
             // The CA file cannot be read.
             failure = exception.Message;
@@ -118,7 +117,7 @@ static class EndpointHealthCommand
             );
             return null;
         }
-        catch (Exception exception) when (exception is BackupException or OperationCanceledException)
+        catch (Exception exception) when (exception is ClientException or OperationCanceledException)
         {
             return exception.InnerException is RpcException { StatusCode: StatusCode.PermissionDenied }
                 ? null
@@ -140,7 +139,7 @@ static class EndpointHealthCommand
                 : "Active Alarm(s): "
                     + string.Concat(response.Alarms.Select(alarm => alarm.Alarm.ToString().ToUpperInvariant() + " "));
         }
-        catch (Exception exception) when (exception is BackupException or OperationCanceledException)
+        catch (Exception exception) when (exception is ClientException or OperationCanceledException)
         {
             return "Unable to fetch the alarm list";
         }

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Store.Cli.Connections;
 using Store.Commands.Snapshots;
-using Store.History.Connections;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Etcdctl;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Store.History.KubernetesApi;
+using Store.Cli.KubernetesApi;
 
 namespace Store.Commands.Kubeadm;
 

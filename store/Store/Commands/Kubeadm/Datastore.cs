@@ -1,6 +1,5 @@
 using Grpc.Core;
-using Store.Agent;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Replication.Sources;
@@ -114,7 +113,7 @@ sealed class Datastore(MemberOptions options) : IDisposable
                 CancellationToken.None
             );
         }
-        catch (BackupException e) when (e.InnerException is RpcException failure)
+        catch (ClientException e) when (e.InnerException is RpcException failure)
         {
             // A new channel connects immediately, whereas this one would back off while the server is being replaced.
             client?.Dispose();

@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Store.Agent.Members;
+using Store.Cli.KubernetesApi;
+using Store.Client;
 using Store.Commands.Migrate;
-using Store.History.KubernetesApi;
 using Store.Node.Versioning;
 using Store.Protocol;
 using Store.Startup;
 using Store.Storage.Files;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Kubeadm;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Commands.Migrate;
 
 namespace Store.Commands.Kubeadm;

@@ -1,4 +1,4 @@
-using Store.Agent.Members;
+using Store.Client;
 using Store.Commands.Migrate;
 using Store.Node.Versioning;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Store.Agent.Members;
+using Store.Client;
 using Store.Protocol;
 using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.Startup;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Migrate;
 
@@ -153,7 +153,14 @@ static class MigrateCommand
                 $"{directory} contains only one of tls.crt and tls.key; provide both or neither",
                 SourceFailure.CredentialsInvalid
             );
-        return new(url, FindFile("ca.crt"), cert, key, password is null ? null : "root", password);
+        return new MemberOptions(url)
+        {
+            CAFile = FindFile("ca.crt"),
+            CertFile = cert,
+            KeyFile = key,
+            User = password is null ? null : "root",
+            PasswordFile = password,
+        };
     }
 
     /// <summary>Returns the identity of the current pod, or <c>null</c> when not running in a pod.</summary>

@@ -1,4 +1,5 @@
 using Store.Agent;
+using Store.Client;
 using Store.Node.Bootstrap;
 using Store.Replication.Following;
 using Store.State.EtcdFormat;
@@ -21,6 +22,7 @@ sealed class MigrationException(string message, SourceFailure failure = SourceFa
                 or ReplicationException
                 or BackendFormatException
                 or BackupException
+                or ClientException
                 or StorageException
                 or BootException
                 or IOException

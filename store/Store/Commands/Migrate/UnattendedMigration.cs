@@ -5,8 +5,8 @@ using System.Text.Json.Serialization;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Store.Agent;
 using Store.Agent.Startup;
+using Store.Client;
 using Store.Config;
 using Store.Protocol.Etcdserverpb;
 using Store.Replication.Following;
@@ -87,7 +87,7 @@ sealed class UnattendedMigration(
             {
                 MigrationException known => known.Failure,
                 ReplicationException known => known.Failure,
-                BackupException => SourceFailure.CredentialsInvalid,
+                ClientException => SourceFailure.CredentialsInvalid,
                 _ => SourceFailure.Failed,
             };
             if (report.Message != e.Message)

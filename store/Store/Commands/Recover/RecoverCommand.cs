@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Options;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;

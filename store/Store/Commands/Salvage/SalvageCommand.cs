@@ -5,7 +5,7 @@ using Store.Protocol;
 using Store.Raft;
 using Store.State.EtcdFormat;
 using Store.Storage.Salvage;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Salvage;
 

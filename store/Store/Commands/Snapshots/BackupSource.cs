@@ -8,7 +8,7 @@ using Store.Agent.Scratch;
 using Store.Agent.Targets;
 using Store.Protocol;
 using Store.State.EtcdFormat;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Snapshots;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Store.Agent.Scratch;
+using Store.Cli.Options;
 
 namespace Store.Commands.Snapshots;
 

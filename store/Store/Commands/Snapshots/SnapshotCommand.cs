@@ -5,7 +5,7 @@ using Store.Node.Bootstrap;
 using Store.Protocol;
 using Store.State.EtcdFormat;
 using Store.Storage.Restore;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Snapshots;
 

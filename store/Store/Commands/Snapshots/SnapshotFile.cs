@@ -1,10 +1,11 @@
 using System.CommandLine;
+using Store.Agent;
 using Store.Agent.Restore;
 using Store.Agent.Targets;
 using Store.Protocol;
 using Store.Storage;
 using Store.Storage.Restore;
-using static Store.Commands.CommandOptions;
+using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Snapshots;
 

@@ -1,0 +1,103 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using Google.Protobuf;
+using Store.Cli.Connections;
+using Store.Cli.Options;
+using Store.Cli.Output;
+using Store.Client;
+using Store.History.Kubernetes;
+using Store.Protocol;
+using Store.Protocol.History;
+using Store.Rpc.Json;
+
+namespace Store.Cli.Invocations;
+
+/// <summary>The arguments, connection and output of one invocation of a command that calls a member.</summary>
+public abstract record Invocation(ParseResult Parsed, MemberConnection Connection)
+{
+    public TextWriter Out => Parsed.InvocationConfiguration.Output;
+
+    public TextWriter Error => Parsed.InvocationConfiguration.Error;
+
+    public bool IsJson => Format("json") == "json";
+
+    public bool Has(Option<bool> flag) => Parsed.GetValue(flag);
+
+    /// <summary>
+    /// Returns the requested output format, which must be "simple" or one of the formats in
+    /// <paramref name="supported"/>.
+    /// </summary>
+    public string Format(params string[] supported)
+    {
+        var format = Parsed.GetValue(Vocabulary.Output) ?? "simple";
+        return format == "simple" || supported.Contains(format)
+            ? format
+            : throw new ConfigurationException($"-o must be {string.Join(" or ", supported)}, not '{format}'");
+    }
+
+    /// <summary>Parses a point-in-time option. Returns <c>null</c> if the option was not specified.</summary>
+    public PointInTime? GetPointInTime(Option<string> option)
+    {
+        if (Parsed.GetValue(option) is not { } text)
+            return null;
+        var point = PointInTimeSyntax.Parse(text, out var isYesterday)
+            ?? throw new ConfigurationException(
+                $"{option.Name} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
+                    + $" not '{text}'"
+            );
+        if (isYesterday)
+            Error.WriteLine($"{text} is later than the current time; using {TimeFormat.Format(point.TimeMs)}.");
+        return point;
+    }
+
+    public PointInTime GetRequiredPointInTime(Option<string> option) =>
+        GetPointInTime(option)
+        ?? throw new ConfigurationException(
+            $"{option.Name} is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
+        );
+
+    /// <summary>Masks the Secret data in responses that will be printed, unless --reveal was specified.</summary>
+    public IAsyncEnumerable<T> Masked<T>(IAsyncEnumerable<T> responses)
+        where T : IMessage => responses.Select(response => Masked(response));
+
+    /// <inheritdoc cref="Masked{T}(IAsyncEnumerable{T})"/>
+    public T Masked<T>(T response)
+        where T : IMessage =>
+        Has(Vocabulary.Reveal) ? response : DisplayValues.Convert(response, ValueDisplay.MaskedSecrets);
+
+    /// <summary>Prompts for confirmation. The end of the input counts as no.</summary>
+    public bool Confirm(string question)
+    {
+        Out.Write($"{question} [y/N] ");
+        Out.Flush();
+        return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
+
+    /// <summary>Prints a message in the gateway's JSON encoding.</summary>
+    public void WriteJson(IMessage message)
+    {
+        using var buffer = new MemoryStream();
+        using (var json = new Utf8JsonWriter(buffer, MessageWriter.Options))
+            MessageWriter.Write(json, message);
+        Out.WriteLine(Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
+    }
+
+    /// <summary>Prints the outcome of a command as text, or its response as JSON, and returns the exit code.</summary>
+    public int Report(IMessage response, params IEnumerable<string> lines)
+    {
+        if (IsJson)
+            WriteJson(response);
+        else
+            Out.WriteLine(string.Join(Environment.NewLine, lines));
+        return 0;
+    }
+
+    /// <summary>Prints each message as JSON and returns the exit code.</summary>
+    public async Task<int> WriteJsonAsync(IAsyncEnumerable<IMessage> messages)
+    {
+        await foreach (var message in messages)
+            WriteJson(message);
+        return 0;
+    }
+}

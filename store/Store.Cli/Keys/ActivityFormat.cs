@@ -1,0 +1,70 @@
+using Store.Cli.Output;
+using Store.Protocol;
+using Store.Protocol.History;
+using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
+
+namespace Store.Cli.Keys;
+
+/// <summary>Prints groups of changes for <c>store history --summary</c>.</summary>
+static class ActivityFormat
+{
+    const int MaxResources = 6;
+
+    /// <summary>Prints the groups of a range, newest first.</summary>
+    /// <param name="request">The first page. Its limit is the number of groups to print.</param>
+    public static async Task<int> PrintAsync(HistoryInvocation run, ActivityRequest request)
+    {
+        var remaining = request.Limit;
+        do
+        {
+            var responses = await run.Connection.ActivityAsync(request).ToListAsync();
+            var groups = responses.SelectMany(response => response.Groups).ToList();
+            if (run.IsJson)
+                responses.ForEach(run.WriteJson);
+            else
+                groups.ForEach(group => run.Out.WriteLine(ControlCharacters.Escape(Describe(group), kept: "\n")));
+            (request.UntilRevision, remaining) = (responses[0].NextRevision, remaining - groups.Count);
+            if (request.UntilRevision == 0 && responses[0].RequiredRole is { Length: > 0 } role)
+                await run.Error.WriteLineAsync($"Compacted history was not searched; it requires the role {role}.");
+        } while (request.UntilRevision > 0 && remaining > 0);
+        if (request.UntilRevision > 0)
+            await run.Error.WriteLineAsync($"More changes exist. Use --limit {2 * request.Limit} to list more.");
+        else if (remaining == request.Limit)
+            await run.Error.WriteLineAsync("No changes found in the member's history.");
+        return 0;
+    }
+
+    static string Describe(ChangeGroup group)
+    {
+        var resources = group.Resources.Select(each => $"{Total(each.Counts)} {each.Resource}").ToList();
+        var types = string.Join(", ", resources.Take(MaxResources)) + (resources.Count > MaxResources ? ", ..." : "");
+        var line =
+            $"{TimeFormat.Format(group.FirstTimeMs)}  {Subject(group)}: {(group.Truncated ? "at least " : "")}"
+            + $"{Counts(group.Counts)}{(types.Length > 0 ? $" ({types})" : "")}";
+        return group.Restorable > 0 ? $"{line}\n  To undo, restore revision {group.RestoreRevision}." : line;
+    }
+
+    static string Subject(ChangeGroup group) =>
+        group switch
+        {
+            { Type: GroupType.NamespaceDeletion } =>
+                $"namespace {group.Namespace} {(group.Terminating ? "is being deleted" : "deleted")}",
+            { Namespace.Length: > 0 } => $"namespace {group.Namespace}",
+            { Kubernetes: true } => "cluster-scoped objects",
+            { Prefix.IsEmpty: true } => "top-level keys",
+            _ => ChangeFormat.Key(group.Prefix),
+        };
+
+    static string Counts(ChangeCounts counts)
+    {
+        (long Count, string Label)[] parts =
+        [
+            (counts.Deleted, "deleted"),
+            (counts.Changed, "changed"),
+            (counts.Created, "created"),
+        ];
+        return string.Join(", ", parts.Where(part => part.Count > 0).Select(part => $"{part.Count} {part.Label}"));
+    }
+
+    static long Total(ChangeCounts counts) => counts.Created + counts.Changed + counts.Deleted;
+}

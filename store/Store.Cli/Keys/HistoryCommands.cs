@@ -1,0 +1,67 @@
+using System.CommandLine;
+using Store.Cli.Connections;
+using Store.Cli.Invocations;
+using Store.Cli.Options;
+using Store.Client;
+using Store.Protocol;
+
+namespace Store.Cli.Keys;
+
+/// <summary>Defines the commands that call the history service, along with their shared options and setup.</summary>
+public static class HistoryCommands
+{
+    public const string SyntaxHelp = """
+        WHEN is a revision (48212), an age (10m, 2h, 3d) or a time (20:34, 2026-11-27T20:34; append Z for UTC).
+        Compacted revisions require the role store:history or root. They are read from the member's retained history,
+        or from backups if a backup agent (store agent) is connected to the member.
+        A KEY that ends in / selects all keys with that prefix.
+        Binary keys are printed and accepted in hex, such as 0x00FF. So are text keys that look like hex.
+        """;
+
+    public static readonly Option<bool> Prefix = new("--prefix") { Description = "Select all keys with this prefix." };
+
+    public static IEnumerable<Command> Create() =>
+        [
+            ChangesCommand.Create(),
+            DiffCommand.Create(),
+            ShowCommand.Create(),
+            RestoreKeysCommand.Create(),
+            RevertCommand.Create(),
+        ];
+
+    /// <summary>
+    /// Adds the shared options to a command, and sets an action that connects to a member and calls
+    /// <paramref name="run"/>.
+    /// </summary>
+    /// <param name="when">
+    /// The option to suggest if the user passes a point in time as a second argument. It is <c>null</c> for <c>store
+    /// revert</c>.
+    /// </param>
+    public static Command WithAction(this Command command, Func<HistoryInvocation, Task<int>> run, Option? when)
+    {
+        command.WithOptions([Vocabulary.Reveal, Vocabulary.Output, Vocabulary.Tenant, .. ConnectionOptions.All]);
+        // The NameOf method rejects extra arguments with a more specific message than the parser would.
+        command.TreatUnmatchedTokensAsErrors = false;
+        command.SetAction(parsed =>
+        {
+            var keys = new KeySelection(NameOf(parsed, command, when), parsed.GetValue(Prefix));
+            return ClientCommand.RunAsync(parsed, connection => run(new HistoryInvocation(parsed, connection, keys)));
+        });
+        return command;
+    }
+
+    /// <summary>Returns the command's only argument, or an empty string.</summary>
+    static string NameOf(ParseResult parsed, Command command, Option? when)
+    {
+        PointInTimeSyntax.RejectSplitTime([.. parsed.Tokens.Select(token => token.Value)]);
+        var first = parsed.GetValue((Argument<string>)command.Arguments[0]) ?? "";
+        if (parsed.UnmatchedTokens is not [var second, ..])
+            return first;
+        throw new ConfigurationException(
+            when is null
+                ? $"specify only one revision at a time: run 'store revert {first}', and then 'store revert {second}'"
+            : PointInTimeSyntax.IsValid(second) ? $"did you mean {when.Name} {second}?"
+            : $"expected one key but got '{first}' and '{second}'; specify one key, or a common prefix with --prefix"
+        );
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text.Json.Nodes;
+using Store.Cli.KubernetesApi;
+using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
+using Store.Cli.Output;
+
+namespace Store.Cli.Keys;
+
+/// <summary>Prints the plan for Kubernetes objects, prompts for confirmation and applies the plan.</summary>
+sealed class ObjectRestoreWorkflow(HistoryInvocation run)
+{
+    const int LabelWidth = 13;
+
+    readonly bool isJson = run.IsJson;
+
+    /// <summary>Returns the exit code, which is 0 only for a dry run or a complete restore.</summary>
+    public async Task<int> RunAsync(ObjectRestoreRequest request)
+    {
+        using var server = ApiServer.Open(run.Parsed);
+        var restore = new ObjectRestore(run.Connection, server);
+        var plan = await restore.PlanAsync(request, CancellationToken.None);
+        Print(plan);
+        if (run.Has(RestoreWorkflow.DryRun))
+            return 0;
+        var writes = plan.Objects.Count(planned => planned.IsWrite);
+        if (writes > 0 && !run.Has(Vocabulary.Yes) && !run.Confirm("Apply these changes?"))
+        {
+            await run.Out.WriteLineAsync("Nothing was written.");
+            return 1;
+        }
+        var failed = 0;
+        await foreach (var result in restore.ApplyAsync(plan, CancellationToken.None))
+        {
+            failed += result.Error is null ? 0 : 1;
+            Print(
+                result.Planned,
+                result.Error is null ? "restored" : "failed",
+                [.. result.Notes, .. Optional(result.Error)]
+            );
+        }
+        var unrestorable = plan.Objects.Count(planned => planned.Action == ObjectAction.Unrestorable);
+        if (!isJson && writes > 0)
+            await run.Out.WriteLineAsync($"Restored {writes - failed} of {writes + unrestorable} objects.");
+        if (failed > 0)
+            await run.Error.WriteLineAsync(
+                "store restore: the restore is incomplete; fix the reported causes, and run the command again"
+                    + (request.To is null ? " to continue" : $" with --to {plan.To.Revision} to continue")
+            );
+        else if (unrestorable > 0)
+            await run.Error.WriteLineAsync("store restore: the objects marked unrestorable were not restored");
+        return failed + unrestorable == 0 ? 0 : 1;
+    }
+
+    void Print(ObjectRestorePlan plan)
+    {
+        var text = isJson ? run.Error : run.Out;
+        text.WriteLine($"Restoring to revision {TimeFormat.Format(plan.To)} through {plan.Server}:");
+        foreach (var planned in plan.Objects)
+            Print(planned, Label(planned.Action), planned.Notes);
+        var counts = plan.Objects.CountBy(planned => planned.Action).OrderBy(count => count.Key);
+        text.WriteLine(
+            plan.Objects.Count == 0
+                ? "No selected object has been changed or deleted since then."
+                : $"Plan: {string.Join(", ", counts.Select(count => $"{count.Value} {Label(count.Key)}"))}."
+        );
+        if (plan.RuntimeObjects > 0)
+            text.WriteLine(
+                $"Pods, events and other objects that Kubernetes recreates are omitted: {plan.RuntimeObjects}."
+            );
+        foreach (var warning in plan.Warnings)
+            text.WriteLine($"Warning: {warning}");
+    }
+
+    void Print(PlannedObject planned, string status, IReadOnlyList<string> notes) =>
+        run.Out.WriteLine(
+            isJson
+                ? new JsonObject
+                {
+                    ["key"] = planned.Key.ToString(),
+                    ["status"] = status,
+                    ["notes"] = new JsonArray([.. notes.Select(note => JsonValue.Create(note))]),
+                }.ToJsonString()
+                : $"  {status.PadRight(LabelWidth)}{ObjectText.Title(planned.Key)}"
+                    + (notes.Count > 0 ? $"  ({string.Join("; ", notes)})" : "")
+        );
+
+    static string Label(ObjectAction action) => action.ToString().ToLowerInvariant();
+
+    static string[] Optional(string? text) => text is null ? [] : [text];
+}

@@ -1,0 +1,143 @@
+using System.CommandLine;
+using Store.Cli.KubernetesApi;
+using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
+using Store.Protocol;
+using Store.Protocol.History;
+using Store.State.History;
+
+namespace Store.Cli.Keys;
+
+/// <summary>Implements <c>store restore</c>.</summary>
+static class RestoreKeysCommand
+{
+    const string Description = $"""
+        Restore deleted or changed keys or Kubernetes objects to a point in time.
+
+        For example:
+          store restore /config/ --to 10m
+          store restore --namespace shop
+          store restore --namespace shop --resource deployment/web --to 10m
+
+        The command prints its plan and prompts for confirmation before it writes.
+        Kubernetes objects are restored through the API server. To write their keys directly, pass --raw.
+        Without --to, the latest deletion of the namespace or object is undone, and existing objects are unchanged.
+        Keys attached to a lease are never restored, because that could revive an expired lock or leader.
+        {HistoryCommands.SyntaxHelp}
+        """;
+
+    static readonly Option<string> To = Vocabulary.CreatePointInTimeOption(
+            "--to",
+            "--at",
+            "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
+        ),
+        Namespace =
+            new("--namespace", "-n")
+            {
+                HelpName = "NAME",
+                Description = "Restore this Kubernetes namespace and its objects.",
+            },
+        As = new("--as") { HelpName = "USER", Description = "Write namespaced objects as this Kubernetes user." },
+        Timeout =
+            new("--timeout")
+            {
+                HelpName = "DURATION",
+                Description = "Time to wait for terminating objects to disappear (default: 5m).",
+            };
+
+    static readonly Option<string[]> Resources = new("--resource")
+    {
+        HelpName = "TYPE[/NAME]",
+        Description = "Restore only these Kubernetes objects, such as secrets or deployment/web. Can be repeated.",
+    };
+
+    static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Leave existing keys unchanged." },
+        DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." };
+
+    static readonly Option[] ObjectOptions = [Namespace, Resources, As, Timeout, .. Kubeconfig.Options];
+
+    public static Command Create()
+    {
+        var command = new Command("restore", Description)
+        {
+            new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne },
+            To,
+            OnlyDeleted,
+            DeleteNew,
+            RestoreWorkflow.DryRun,
+            Vocabulary.Yes,
+            RestoreWorkflow.Raw,
+            HistoryCommands.Prefix,
+        };
+        foreach (var option in ObjectOptions)
+            command.Add(option);
+        return command.WithAction(RunAsync, To);
+    }
+
+    static Task<int> RunAsync(HistoryInvocation run)
+    {
+        if (run.Has(OnlyDeleted) && run.Has(DeleteNew))
+            throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
+        var objectOption = Array.Find(ObjectOptions, option => run.Parsed.GetResult(option) is { Implicit: false });
+        if (objectOption is not null && run.Has(RestoreWorkflow.Raw))
+            throw new ConfigurationException(
+                $"{objectOption.Name} cannot be used with --raw, which writes keys instead of objects; specify a key"
+                    + " prefix instead, for example 'store restore PREFIX/secrets/NAMESPACE/ --only-deleted --raw'"
+            );
+        var hasFilter = run.Parsed.GetValue(Namespace) is not null || run.Parsed.GetValue(Resources) is [_, ..];
+        if (run.Keys is { Name: "", HasPrefixFlag: false } && !hasFilter)
+            throw new ConfigurationException(
+                "specify the key to restore, or --namespace; to restore all keys, use \"\" with --prefix"
+            );
+        var undoesDeletion =
+            run.Parsed.GetValue(To) is null
+            && run.Keys.IsSingleKey
+            && !run.Has(RestoreWorkflow.Raw)
+            && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
+        return objectOption is not null || undoesDeletion
+            ? RestoreObjectsAsync(run, run.GetPointInTime(To))
+            : RestoreKeysAsync(run);
+    }
+
+    static Task<int> RestoreKeysAsync(HistoryInvocation run)
+    {
+        var request = new RestoreRequest
+        {
+            Key = run.Keys.Key,
+            RangeEnd = run.Keys.RangeEnd,
+            To = run.GetRequiredPointInTime(To),
+            OnlyDeleted = run.Has(OnlyDeleted),
+            DeleteNew = run.Has(DeleteNew),
+            Raw = run.Has(RestoreWorkflow.Raw),
+        };
+        return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
+        {
+            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.PlannedRevision = planned;
+            return run.Connection.RestoreAsync(request);
+        }).RunAsync(_ => RestoreObjectsAsync(run, request.To));
+    }
+
+    static Task<int> RestoreObjectsAsync(HistoryInvocation run, PointInTime? to)
+    {
+        if (run.Has(DeleteNew))
+            throw new ConfigurationException("--delete-new does not apply to Kubernetes objects; use kubectl delete");
+        var request = new ObjectRestoreRequest
+        {
+            To = to,
+            Keys = run.Keys.IsSingleKey ? [run.Keys.Name] : [],
+            KeyPrefix = run.Keys.IsSingleKey ? "" : run.Keys.Name,
+            Namespace = run.Parsed.GetValue(Namespace),
+            Resources = run.Parsed.GetValue(Resources) ?? [],
+            OnlyDeleted = run.Has(OnlyDeleted),
+            User = run.Parsed.GetValue(As),
+        };
+        if (run.Parsed.GetValue(Timeout) is { } text)
+            request = request with
+            {
+                Timeout = GoDuration.Parse(text)
+                    ?? throw new ConfigurationException($"--timeout must be a duration such as 90s, not '{text}'"),
+            };
+        return new ObjectRestoreWorkflow(run).RunAsync(request);
+    }
+}

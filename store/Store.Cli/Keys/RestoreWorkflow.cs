@@ -1,0 +1,190 @@
+using System.CommandLine;
+using Grpc.Core;
+using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
+using Store.Cli.Output;
+using Store.Client;
+using Store.History.Kubernetes;
+using Store.Protocol.History;
+using Store.State.History;
+
+namespace Store.Cli.Keys;
+
+/// <summary>The requests of a restore. The check lets the member reject it before the user is prompted.</summary>
+enum RestoreStep
+{
+    Plan,
+    Check,
+    Apply,
+}
+
+/// <summary>
+/// Runs the steps that <c>store restore</c> and <c>store revert</c> share: printing the plan, prompting for
+/// confirmation and writing the keys.
+/// </summary>
+/// <param name="restoresAll">
+/// Whether the restore runs without --only-deleted. In that case, the output suggests options that restore fewer keys.
+/// </param>
+/// <param name="send">A function that sends the request for a step, given the revision of the plan or 0.</param>
+sealed class RestoreWorkflow(
+    HistoryInvocation run,
+    bool restoresAll,
+    Func<RestoreStep, long, IAsyncEnumerable<RestoreResponse>> send
+)
+{
+    public static readonly Option<bool> DryRun =
+            new("--dry-run") { Description = "Print the full plan and exit without writing." },
+        Raw = new("--raw") { Description = "Write the keys of Kubernetes objects directly, bypassing the API server." };
+
+    readonly bool isJson = run.IsJson,
+        isDryRun = run.Has(DryRun),
+        isConfirmed = run.Has(Vocabulary.Yes);
+
+    /// <param name="onObject">Takes over if the plan contains a Kubernetes object and --raw is not set.</param>
+    public async Task<int> RunAsync(Func<KubernetesKey?, Task<int>> onObject)
+    {
+        while (true)
+        {
+            var (plan, found) = await ReadPlanAsync();
+            if (plan is null || (plan is { IsEmpty: true, Totals.Ephemeral: > 0 } && !run.Has(Raw)))
+                return await onObject(found);
+            if (!isDryRun && !plan.IsEmpty)
+                await send(RestoreStep.Check, 0).CountAsync();
+            if (!isJson)
+                await PrintAsync(plan);
+            if (isDryRun || plan.IsEmpty)
+                return 0;
+            if (!isConfirmed && !Confirm())
+                return 1;
+            try
+            {
+                await ApplyAsync(plan);
+                return 0;
+            }
+            catch (ClientException exception)
+                when (!isConfirmed && exception.InnerException is RpcException { StatusCode: StatusCode.Aborted })
+            {
+                await run.Out.WriteLineAsync(
+                    "Nothing was written, because keys changed after the plan was computed. The new plan is:"
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns the plan, or else the first Kubernetes object that requires the API server.</summary>
+    async Task<(Plan? Plan, KubernetesKey? Object)> ReadPlanAsync()
+    {
+        var (printer, encrypted) = (new PlanPrinter(run.Out, printsAll: isDryRun), new EncryptedValues(run.Connection));
+        RestoreResponse? first = null,
+            last = null;
+        await foreach (var response in send(RestoreStep.Plan, 0))
+        {
+            (first, last) = (first ?? response, response);
+            if (
+                !run.Has(Raw)
+                && response.Changes.Select(change => change.ObjectKey()).OfType<KubernetesKey>().FirstOrDefault()
+                    is { } found
+            )
+                return (null, found);
+            if (!isDryRun)
+                await encrypted.RequireCurrentKeyAsync(response.Changes);
+            run.Masked(response);
+            if (isDryRun && isJson)
+                run.WriteJson(response);
+            else
+                printer.Add(response.Changes);
+        }
+        return (new(first!.Header.Revision, first.To, last!.Totals, last.Kept, printer), null);
+    }
+
+    async Task PrintAsync(Plan plan)
+    {
+        if (plan.To.Source == Source.Backup)
+            await run.Out.WriteLineAsync($"Restoring to revision {TimeFormat.Format(plan.To)}.");
+        var listsKeys = isDryRun || !isConfirmed;
+        if (listsKeys)
+            plan.Printer.Flush();
+        var summary = new PlanSummary(plan.Totals, plan.Kept, listsKeys ? null : plan.Printer);
+        var suggestion = plan.IsEmpty && plan.Totals.Kept == 0 ? await KeySuggestions.FindAsync(run) : "";
+        await run.Out.WriteLineAsync(summary.Format(suggestsDeleteNew: restoresAll) + suggestion);
+        foreach (var line in summary.DescribeLaterDeletions())
+            await run.Out.WriteLineAsync(line);
+        if (listsKeys && restoresAll && plan is { Totals.Recreated: > 0, Overwrites: true })
+            await run.Out.WriteLineAsync(
+                plan.Printer.SingleDeletionRevision is { } revision
+                    ? $"To undo only the deletion: store revert {revision}"
+                    : "To restore only deleted keys, add --only-deleted"
+            );
+    }
+
+    bool Confirm()
+    {
+        if (run.Confirm("Apply these changes as one revision?"))
+            return true;
+        run.Out.WriteLine("Nothing was written.");
+        return false;
+    }
+
+    async Task ApplyAsync(Plan plan)
+    {
+        if (isJson)
+        {
+            await run.WriteJsonAsync(send(RestoreStep.Apply, plan.Revision));
+            return;
+        }
+        await foreach (var result in send(RestoreStep.Apply, plan.Revision))
+        {
+            // The totals can differ from the plan, because the restore keeps keys that were created while the
+            // confirmation prompt was open.
+            if (result.Totals is { } totals && !totals.Equals(plan.Totals))
+                await run.Out.WriteLineAsync(
+                    "Keys changed after the plan was computed. " + new PlanSummary(totals, [], null).Format(restoresAll)
+                );
+            await run.Out.WriteLineAsync(Describe(result));
+        }
+        if (run.Has(Raw))
+            await run.Out.WriteLineAsync(
+                "The keys were restored, but any external resources that they refer to were not."
+            );
+    }
+
+    /// <summary>
+    /// Describes the result of a restore. A large restore from backups is written in several revisions, so it can fail
+    /// partway through.
+    /// </summary>
+    static string Describe(RestoreResponse result)
+    {
+        if (result.Revisions.Count == 0)
+            return "Another client has already made these changes. Nothing was written.";
+        var partial = result.Totals is null ? "Only some of the changes were written. " : "";
+        var last = result.Header.Revision;
+        return result.Revisions.Count > 1
+            ? $"{partial}Wrote revisions {Ranges(result.Revisions)}. To undo, revert each revision, starting with:"
+                + $" store revert {last}"
+            : $"{partial}Wrote revision {last}. To undo: store revert {last}";
+    }
+
+    /// <summary>Formats ascending revisions as "12 to 14, 16".</summary>
+    static string Ranges(IEnumerable<long> revisions) =>
+        string.Join(
+            ", ",
+            revisions
+                .Index()
+                .GroupBy(revision => revision.Item - revision.Index, revision => revision.Item)
+                .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()} to {range.Last()}")
+        );
+
+    /// <summary>The result of a dry run at <paramref name="Revision"/>.</summary>
+    sealed record Plan(
+        long Revision,
+        ResolvedRevision To,
+        RestoreTotals Totals,
+        IReadOnlyList<Change> Kept,
+        PlanPrinter Printer
+    )
+    {
+        public bool Overwrites => Totals is not { Changed: 0, Deleted: 0 };
+
+        public bool IsEmpty => Totals.Recreated == 0 && !Overwrites;
+    }
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.Globalization;
+using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
+using Store.Protocol;
+using Store.Protocol.History;
+using Store.State.History;
+
+namespace Store.Cli.Keys;
+
+/// <summary>Implements <c>store revert</c>.</summary>
+static class RevertCommand
+{
+    const string Description = """
+        Undo one revision while keeping all later changes.
+
+        For example:
+          store revert 48213
+
+        The command prints its plan and prompts for confirmation before it writes.
+        To find the revision of a deletion, run 'store history /config/ --deleted'.
+        """;
+
+    public static Command Create() =>
+        new Command("revert", Description)
+        {
+            new Argument<string>("REVISION"),
+            RestoreWorkflow.DryRun,
+            Vocabulary.Yes,
+            RestoreWorkflow.Raw,
+        }.WithAction(RunAsync, when: null);
+
+    static Task<int> RunAsync(HistoryInvocation run)
+    {
+        if (!long.TryParse(run.Keys.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
+            throw new ConfigurationException(
+                $"invalid revision '{run.Keys.Name}'; specify a number such as 48213, as listed by 'store history'"
+            );
+        if (revision < 2)
+            throw new ConfigurationException(
+                "the first write to a store is revision 2; run 'store history' to list the revisions that can be"
+                    + " reverted"
+            );
+        var request = new RevertRequest { Revision = revision, Raw = run.Has(RestoreWorkflow.Raw) };
+        return new RestoreWorkflow(run, restoresAll: false, (step, planned) =>
+        {
+            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.PlannedRevision = planned;
+            return run.Connection.RevertAsync(request);
+        }).RunAsync(found => throw BypassesApiServer(revision, found));
+    }
+
+    static ConfigurationException BypassesApiServer(long revision, KubernetesKey? found)
+    {
+        var key = found is null ? "KEY" : ShellQuoting.Quote(ObjectHistory.BytesOf(found));
+        return new(
+            $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; run 'store"
+                + $" restore {key} --to {revision - 1}' instead"
+        );
+    }
+}

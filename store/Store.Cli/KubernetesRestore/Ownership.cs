@@ -1,0 +1,150 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Store.Cli.KubernetesApi;
+using Store.History.Kubernetes;
+using Store.Protocol;
+
+namespace Store.Cli.KubernetesRestore;
+
+/// <summary>
+/// Restores an object's ownerReferences and managedFields after it has been written. Owners are referenced by UID, so
+/// they must exist first. The API server assigns every written field to the writer, which would make the next
+/// server-side apply by Helm, kubectl or a GitOps tool fail with a conflict.
+/// </summary>
+sealed class Ownership(ApiServer server, PlannedOwners planned, string? user, CancellationToken cancellation)
+{
+    /// <summary>The restore's field manager. Its entry is removed last, so it marks an unfinished object.</summary>
+    public const string Manager = "store-restore";
+
+    readonly ApiDiscovery discovery = new(server);
+
+    public static bool IsUnfinished(JsonNode? live) => Entries(live).Any(entry => entry.Text("manager") == Manager);
+
+    public static bool HasOwners(RestoredObject restored) => OwnersOf(restored.Resource).Any();
+
+    /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
+    public async Task<string?> RestoreAsync(RestoredObject restored, List<string> notes)
+    {
+        var (owners, newUids) = (new List<JsonNode>(), new Dictionary<string, string>(StringComparer.Ordinal));
+        foreach (var owner in OwnersOf(restored.Resource))
+        {
+            var (type, space) = (await TypeOfAsync(owner), restored.Key.Namespace);
+            if (owner.Text("uid") is not { } old || await UidOfAsync(owner, type, space) is not { } uid)
+            {
+                // The object stays unfinished, so that a later run restores the reference.
+                if (planned.IsMissing(owner, type, space))
+                    return $"it was written, but its owner {ObjectText.Reference(owner)} was not";
+                notes.Add($"no longer owned by {ObjectText.Reference(owner)}, which does not exist");
+                continue;
+            }
+            owners.Add(owner.DeepClone());
+            owners[^1]["uid"] = newUids[old] = uid;
+        }
+        // These are separate requests, because the API server adds the restore's entry again if anything else changes.
+        if (
+            owners.Count > 0
+            && await PatchAsync(restored, "ownerReferences", live => Owners(owners, live)) is { } error
+        )
+            return error;
+        return await PatchAsync(restored, "managedFields", live => Managers(restored.Resource, live, newUids));
+    }
+
+    /// <summary>
+    /// Merges the old field managers with those that have written the live object since. Returns <c>null</c> if there
+    /// are none at all.
+    /// </summary>
+    internal static JsonArray? Managers(JsonObject old, JsonObject live, IReadOnlyDictionary<string, string> newUids)
+    {
+        var entries = Entries(old)
+            .Where(entry => entry.Text("subresource") != "status")
+            .Select(entry => WithNewUids(entry.DeepClone(), newUids))
+            .Concat(Entries(live).Select(entry => entry.DeepClone()))
+            .ToList();
+        var merged = entries
+            .Where(entry => entry.Text("manager") != Manager)
+            .GroupBy(entry =>
+                (
+                    entry.Text("manager"),
+                    entry.Text("operation"),
+                    entry.Text("subresource"),
+                    entry.Text("operation") == "Apply" ? null : entry.Text("apiVersion")
+                )
+            )
+            .Select(same => same.Aggregate(Union));
+        // The API server ignores an empty list. A list with one empty entry clears the field.
+        return entries.Count == 0 ? null : [.. merged.DefaultIfEmpty(new JsonObject())];
+    }
+
+    static JsonArray Owners(List<JsonNode> restored, JsonObject live) =>
+        [.. OwnersOf(live).Concat(restored).DistinctBy(owner => owner.Text("uid")).Select(owner => owner.DeepClone())];
+
+    async Task<ApiType?> TypeOfAsync(JsonNode owner) =>
+        owner.Text("apiVersion") is { } version && ApiType.IsApiVersion(version)
+            ? await discovery.FindAsync(
+                ApiType.GroupOf(version),
+                version,
+                type => type.Kind == owner.Text("kind"),
+                cancellation
+            )
+            : null;
+
+    /// <summary>
+    /// Returns the current UID of an owner. A cluster-scoped owner must be the same object or its restored successor,
+    /// because a namespace's user could otherwise attach objects to it by name and block its deletion.
+    /// </summary>
+    async Task<string?> UidOfAsync(JsonNode owner, ApiType? type, string? namespaceName)
+    {
+        var name = owner.Text("name");
+        if (type is null || !ApiType.IsPathSegment(name) || (type.IsNamespaced && namespaceName is null))
+            return null;
+        var live = await Retries.UpdateAsync(server, type.ObjectPath(namespaceName, name!), _ => null, cancellation);
+        if (!live.IsSuccess && live.Status != HttpStatusCode.NotFound)
+            throw new ConfigurationException($"cannot read its owner: {live.Message}");
+        var uid = live.IsSuccess && !live.Body.IsTerminating() ? live.Body.Text("metadata", "uid") : null;
+        return type.IsNamespaced || uid == owner.Text("uid") || planned.Contains(owner, type) ? uid : null;
+    }
+
+    async Task<string?> PatchAsync(RestoredObject restored, string field, Func<JsonObject, JsonArray?> valueFor)
+    {
+        var path = $"{restored.Path}?fieldManager={Manager}";
+        var response = await Retries.UpdateAsync(
+            server,
+            restored.Path,
+            live =>
+                valueFor(live) is { } value
+                    ? Retries.Patch(path, live, new() { ["metadata"] = new JsonObject { [field] = value } }) with
+                    {
+                        User = restored.Key.Namespace is null ? null : user,
+                    }
+                    : null,
+            cancellation
+        );
+        return response.IsSuccess ? null : $"it was written, but its {field} were not: {response.Message}";
+    }
+
+    /// <summary>Updates the keys of the form k:{"uid":"..."} with which an entry refers to owner references.</summary>
+    static JsonNode WithNewUids(JsonNode entry, IReadOnlyDictionary<string, string> newUids)
+    {
+        if (entry.At("fieldsV1", "f:metadata", "f:ownerReferences") is JsonObject references)
+            foreach (var (old, uid) in newUids)
+                if (references.Remove($$"""k:{"uid":"{{old}}"}""", out var fields))
+                    references[$$"""k:{"uid":"{{uid}}"}"""] = fields;
+        return entry;
+    }
+
+    static JsonNode Union(JsonNode target, JsonNode source)
+    {
+        if (target is JsonObject fields && source is JsonObject added)
+            foreach (var (name, value) in added)
+                if (fields[name] is { } existing && value is not null)
+                    Union(existing, value);
+                else
+                    fields[name] = value?.DeepClone();
+        return target;
+    }
+
+    static IEnumerable<JsonNode> Entries(JsonNode? resource) => resource.Items("metadata", "managedFields");
+
+    static IEnumerable<JsonObject> OwnersOf(JsonNode resource) =>
+        resource.Items("metadata", "ownerReferences").OfType<JsonObject>();
+}

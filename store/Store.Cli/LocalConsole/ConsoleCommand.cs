@@ -1,0 +1,160 @@
+using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
+using Grpc.Core;
+using Store.Cli.Connections;
+using Store.Cli.Invocations;
+using Store.Cli.KubernetesApi;
+using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
+using Store.Client;
+using Store.Protocol;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.LocalConsole;
+
+namespace Store.Cli.LocalConsole;
+
+/// <summary>Implements <c>store console</c>.</summary>
+public static class ConsoleCommand
+{
+    const string Description = """
+        Open the web console with your credentials.
+
+        The command serves the console on 127.0.0.1 and prints a link that works once. It forwards requests to a member
+        with your client certificate or password, and restores Kubernetes objects with your kubeconfig.
+        On a kubeadm control plane node, run it with sudo and without flags.
+        """;
+
+    static readonly Option<ushort> Port = new("--port")
+    {
+        HelpName = "PORT",
+        Description = "Local port to listen on (default: a free port).",
+    };
+
+    static readonly Option<bool> NoBrowser = new("--no-browser") { Description = "Only print the link." };
+
+    public static Command Create()
+    {
+        var command = new Command("console", Description) { Port, NoBrowser, Vocabulary.Tenant };
+        command.WithOptions([.. ConnectionOptions.All, .. Kubeconfig.Options]);
+        command.SetAction(parsed => ClientCommand.RunAsync(parsed, connection => RunAsync(parsed, connection)));
+        return command;
+    }
+
+    static async Task<int> RunAsync(ParseResult parsed, MemberConnection connection)
+    {
+        var member = connection.Member;
+        var info = new ProxyInfo
+        {
+            User = await UserAsync(connection),
+            Endpoint = member.Options.Endpoint.OriginalString,
+        };
+        using var api = OpenApiServer(parsed, info);
+        using var browser = new BrowserLauncher();
+        var proxy = new ConsoleProxy(
+            new(connection),
+            new(api is null ? null : new ObjectRestore(connection, api)),
+            info
+        );
+        await proxy.RunAsync(parsed.GetValue(Port), link =>
+        {
+            parsed.InvocationConfiguration.Output.WriteLine(link);
+            parsed.InvocationConfiguration.Error.WriteLine(Instructions(link, info));
+            if (!parsed.GetValue(NoBrowser))
+                browser.TryOpen(link.AbsoluteUri);
+        });
+        return 0;
+    }
+
+    /// <summary>
+    /// Returns the user that the credentials identify, or an empty string if the page must decide whether to show a
+    /// login. Also fails early if the endpoint is not a StoreCluster member.
+    /// </summary>
+    static async Task<string> UserAsync(MemberConnection connection)
+    {
+        var member = connection.Member;
+        var user = member.Options.User ?? CommonName(member.Options.CertFile);
+        try
+        {
+            await member.CallAsync(
+                (channel, call) =>
+                    new Protocol.History.HistoryService.HistoryServiceClient(channel).HealthAsync(
+                        new(),
+                        call.WithHeaders(connection.WithTenant(call.Headers!))
+                    ),
+                CancellationToken.None
+            );
+            return await IsAuthEnabledAsync(member) ? user : "";
+        }
+        catch (ClientException e)
+            when (member.Options.User is null
+                && connection.Tenant is null
+                && e.Code is StatusCode.InvalidArgument or StatusCode.PermissionDenied
+            )
+        {
+            return "";
+        }
+    }
+
+    /// <summary>Only root may query the status while authentication is enabled, so a denial means that it is.</summary>
+    static async Task<bool> IsAuthEnabledAsync(MemberClient member)
+    {
+        try
+        {
+            var status = await member.CallAsync(
+                (channel, call) => new Auth.AuthClient(channel).AuthStatusAsync(new(), call),
+                CancellationToken.None
+            );
+            return status.Enabled;
+        }
+        catch (ClientException e)
+        {
+            // Without a leader the status is unknown, and the console must still open to show that.
+            return e.Code == StatusCode.PermissionDenied;
+        }
+    }
+
+    static string CommonName(string? certFile)
+    {
+        if (certFile is null)
+            return "";
+        using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(certFile));
+        return certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+    }
+
+    /// <summary>Loads the kubeconfig. The console also works without one, unless the user has specified it.</summary>
+    static ApiServer? OpenApiServer(ParseResult parsed, ProxyInfo info)
+    {
+        try
+        {
+            var api = ApiServer.Open(parsed);
+            info.Kubernetes = new() { Server = api.Name };
+            return api;
+        }
+        catch (ConfigurationException e) when (Kubeconfig.Options.All(option => parsed.GetResult(option) is null))
+        {
+            info.KubernetesProblem = e.Message;
+            return null;
+        }
+    }
+
+    static string Instructions(Uri link, ProxyInfo info) =>
+        $"""
+            The link can be opened only once. Press Ctrl-C to close the console.
+            Kubernetes objects {RestoreAbility(info)}.
+            If your browser runs on another computer, first run this command there:
+              ssh -N -L {link.Port}:127.0.0.1:{link.Port} {SshDestination()}
+            """;
+
+    static string RestoreAbility(ProxyInfo info) =>
+        info.Kubernetes is { } api
+            ? $"are restored through {api.Server}"
+            : $"cannot be restored: {info.KubernetesProblem}";
+
+    /// <summary>SSH_CONNECTION contains the address that the user has connected to, but sudo removes it.</summary>
+    static string SshDestination()
+    {
+        var user = Environment.GetEnvironmentVariable("SUDO_USER") ?? Environment.UserName;
+        var connection = Environment.GetEnvironmentVariable("SSH_CONNECTION")?.Split(' ');
+        return $"{user}@{(connection is [_, _, var address, _] ? address : System.Net.Dns.GetHostName())}";
+    }
+}

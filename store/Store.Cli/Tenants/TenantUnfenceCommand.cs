@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Store.Cli.Links;
+using Store.Cli.Options;
+using Store.Protocol;
+using Store.Protocol.Tenants;
+
+namespace Store.Cli.Tenants;
+
+/// <summary>Implements <c>store tenant unfence</c>.</summary>
+static class TenantUnfenceCommand
+{
+    const string Description = """
+        Serve a tenant again that was fenced by a move to another cluster.
+
+        Run the command on the source, and only if the target is lost or its move was canceled with --force. Otherwise,
+        both clusters may accept the tenant's writes. Writes that the target has accepted are not copied back.
+        """;
+
+    public static Command Create() =>
+        new Command("unfence", Description) { TenantCommands.Name }.WithTenantAction(RunAsync, Vocabulary.Yes);
+
+    static async Task<int> RunAsync(TenantInvocation run)
+    {
+        var response = await run.GetAsync();
+        var (name, state) = (TenantFormat.Name(response.Tenant), response.Tenant.State);
+        if (state == TenantState.Active)
+            return run.Report(response, $"Tenant {name} is not fenced.");
+        if (state != TenantState.Moved)
+            throw new ConfigurationException($"tenant {name} has not moved to another cluster; its state is {state}");
+        if (
+            !run.Has(Vocabulary.Yes)
+            && !run.Confirm($"Another cluster may be serving tenant {name}. Serve it in this cluster again?")
+        )
+        {
+            await run.Out.WriteLineAsync("Nothing was changed.");
+            return 1;
+        }
+        await new LinkClient(run, run.Name).PromoteAsync(force: true);
+        return run.Report(await run.GetAsync(), $"Tenant {name} is active again.");
+    }
+}

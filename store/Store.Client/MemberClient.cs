@@ -1,0 +1,220 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
+
+namespace Store.Client;
+
+/// <summary>
+/// The gRPC client for one member of a StoreCluster or of etcd. It connects, authenticates and renews an expired token.
+/// Failures are thrown as <see cref="ClientException"/>.
+/// </summary>
+public sealed class MemberClient : IDisposable
+{
+    static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The shortest keepalive time and timeout that <see cref="SocketsHttpHandler"/> accepts.</summary>
+    static readonly TimeSpan MinKeepAlive = TimeSpan.FromSeconds(1);
+
+    readonly GrpcChannel channel;
+    readonly HttpClient http;
+    string? token;
+    volatile bool hasConnected;
+
+    /// <exception cref="ClientException">The CA bundle cannot be read.</exception>
+    public MemberClient(MemberOptions options)
+    {
+        Options = options;
+        if (options.CAFile is { } file)
+            _ = CertificateFiles.ReadCACertificates(file);
+        channel = OpenChannel(options.Endpoint);
+        http = new HttpClient(CreateHandler());
+    }
+
+    public MemberOptions Options { get; }
+
+    /// <summary>Returns the member's status. This call requires no role and also works with etcd.</summary>
+    public Task<StatusResponse> StatusAsync(CancellationToken cancellationToken) =>
+        CallAsync((to, call) => new Maintenance.MaintenanceClient(to).StatusAsync(new(), call), cancellationToken);
+
+    /// <summary>Sends a short unary request that a healthy member responds to at once.</summary>
+    public Task<T> CallAsync<T>(
+        Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call,
+        CancellationToken cancellationToken
+    ) => CallAsync(call, DefaultRequestTimeout, cancellationToken);
+
+    /// <summary>Sends a short unary request.</summary>
+    /// <param name="timeout">The limit that applies unless <see cref="MemberOptions.CommandTimeout"/> is set.</param>
+    public Task<T> CallAsync<T>(
+        Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) =>
+        InvokeAsync(
+            (to, headers) => call(to, new CallOptions(headers, Deadline(timeout), cancellationToken)).ResponseAsync,
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Runs an arbitrary call without a deadline. Authenticates if necessary, and renews an expired token once.
+    /// </summary>
+    public async Task<T> InvokeAsync<T>(Func<GrpcChannel, Metadata, Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var isRetry = false; ; isRetry = true)
+        {
+            try
+            {
+                var result = await call(channel, await HeadersAsync(cancellationToken));
+                hasConnected = true;
+                return result;
+            }
+            // The connection failed, so the gRPC status came from the client library and not from a member.
+            catch (RpcException e) when (e.Status is { StatusCode: StatusCode.Unavailable, DebugException: { } cause })
+            {
+                throw Unreachable(cause.GetBaseException(), e);
+            }
+            catch (RpcException e)
+            {
+                var mayHaveExpired = e.StatusCode is StatusCode.Unauthenticated or StatusCode.InvalidArgument;
+                if (isRetry || Options.User is null || !mayHaveExpired)
+                    throw ClientException.From(e);
+                token = null;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Starts a stream. The first response is awaited inside <c>InvokeAsync</c>, so that the call is retried if the
+    /// token has expired. A later failure is thrown as <see cref="RpcException"/>.
+    /// </summary>
+    public async IAsyncEnumerable<T> StreamAsync<T>(
+        Func<GrpcChannel, Metadata, AsyncServerStreamingCall<T>> start,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var (call, hasAny) = await InvokeAsync(
+            async (to, headers) =>
+            {
+                var started = start(to, headers);
+                try
+                {
+                    return (started, await started.ResponseStream.MoveNext(cancellationToken));
+                }
+                catch
+                {
+                    started.Dispose();
+                    throw;
+                }
+            },
+            cancellationToken
+        );
+        using (call)
+        {
+            for (; hasAny; hasAny = await call.ResponseStream.MoveNext(cancellationToken))
+                yield return call.ResponseStream.Current;
+        }
+    }
+
+    /// <summary>Sends an HTTP GET request with this client's TLS settings.</summary>
+    /// <exception cref="HttpRequestException">The member cannot be reached.</exception>
+    public async Task<HttpResponseMessage> GetAsync(string path, string? authToken, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Options.Endpoint, path));
+        if (authToken is not null)
+            request.Headers.TryAddWithoutValidation("Authorization", authToken);
+        return await http.SendAsync(request, cancellationToken);
+    }
+
+    /// <summary>Opens a channel to another member with this client's settings. The caller must dispose it.</summary>
+    public GrpcChannel OpenChannel(Uri endpoint) =>
+        GrpcChannel.ForAddress(
+            endpoint,
+            new GrpcChannelOptions
+            {
+                HttpHandler = CreateHandler(),
+                DisposeHttpClient = true,
+                MaxSendMessageSize = Options.MaxRequestBytes,
+                MaxReceiveMessageSize = Options.MaxResponseBytes,
+            }
+        );
+
+    public void Dispose()
+    {
+        channel.Dispose();
+        http.Dispose();
+    }
+
+    /// <summary>
+    /// The first request also establishes the connection, so its deadline must not cut short a dial timeout that the
+    /// user has chosen.
+    /// </summary>
+    DateTime Deadline(TimeSpan timeout)
+    {
+        var dial = hasConnected ? TimeSpan.Zero : Options.DialTimeout.GetValueOrDefault();
+        return DateTime.UtcNow + dial + (Options.CommandTimeout ?? timeout);
+    }
+
+    ClientException Unreachable(Exception cause, RpcException failure) =>
+        new(
+            cause is ClientException untrusted
+                ? $"{Options.Endpoint}: {untrusted.Message}"
+                : $"cannot connect to a member at {Options.Endpoint} ({cause.Message}); start the member or specify its"
+                    + " client URL with --endpoint",
+            failure
+        );
+
+    async Task<Metadata> HeadersAsync(CancellationToken cancellationToken)
+    {
+        if (Options.User is not { } user)
+            return [];
+        try
+        {
+            var current = token ??= await AuthenticateAsync(user, cancellationToken);
+            return new Metadata { { "token", current } };
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
+        {
+            // Authentication is not enabled.
+            return [];
+        }
+    }
+
+    async Task<string> AuthenticateAsync(string user, CancellationToken cancellationToken)
+    {
+        var password = Options.PasswordFile is { } file
+            ? CertificateFiles.Read(file, File.ReadAllText).Trim()
+            : Options.Password ?? "";
+        var response = await new Auth.AuthClient(channel).AuthenticateAsync(
+            new AuthenticateRequest { Name = user, Password = password },
+            deadline: Deadline(DefaultRequestTimeout),
+            cancellationToken: cancellationToken
+        );
+        return response.Token;
+    }
+
+    SocketsHttpHandler CreateHandler()
+    {
+        var trust = new ServerTrust(Options.CAFile, caAdvice: "specify its CA with --cacert");
+        var handler = new SocketsHttpHandler
+        {
+            ConnectTimeout = Options.DialTimeout ?? MemberOptions.DefaultDialTimeout,
+            KeepAlivePingDelay = KeepAlive(Options.KeepAliveTime),
+            KeepAlivePingTimeout = KeepAlive(Options.KeepAliveTimeout),
+            // Docker sets HTTP_PROXY in containers. .NET would use the proxy even for a member at 127.0.0.1, and
+            // proxies do not forward plaintext gRPC.
+            UseProxy = false,
+            SslOptions = trust.SslOptions(Options.InsecureSkipVerify),
+        };
+        if (Options is { CertFile: { } cert, KeyFile: { } key })
+            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
+                CertificateFiles.ReadCertificate(cert, key);
+        return handler;
+    }
+
+    static TimeSpan KeepAlive(TimeSpan time)
+    {
+        if (time == TimeSpan.Zero)
+            return Timeout.InfiniteTimeSpan;
+        return time < MinKeepAlive ? MinKeepAlive : time;
+    }
+}
