@@ -7,6 +7,7 @@ using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
 using Store.Cli.Options;
 using Store.Client;
+using Store.Client.WebConsole;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.LocalConsole;
@@ -50,12 +51,12 @@ public static class ConsoleCommand
         };
         using var api = OpenApiServer(parsed, info);
         using var browser = new BrowserLauncher();
-        var proxy = new ConsoleProxy(
+        var listener = new ConsoleListener(
             new(connection),
             new(api is null ? null : new ObjectRestore(connection, api)),
             info
         );
-        await proxy.RunAsync(parsed.GetValue(Port), link =>
+        await listener.RunAsync(parsed.GetValue(Port), link =>
         {
             parsed.InvocationConfiguration.Output.WriteLine(link);
             parsed.InvocationConfiguration.Error.WriteLine(Instructions(link, info));

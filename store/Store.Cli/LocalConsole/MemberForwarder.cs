@@ -1,11 +1,7 @@
-using System.Collections.Frozen;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Store.Cli.Connections;
-using Store.Protocol.Etcdserverpb;
-using Store.Protocol.History;
-using Store.Protocol.Tenants;
 
 namespace Store.Cli.LocalConsole;
 
@@ -15,31 +11,6 @@ namespace Store.Cli.LocalConsole;
 /// </summary>
 sealed class MemberForwarder(MemberConnection connection)
 {
-    /// <summary>
-    /// The methods that the console calls, by gateway path. The browser cannot use the credentials for anything else,
-    /// such as adding users or removing members.
-    /// </summary>
-    public static readonly FrozenDictionary<string, MethodDescriptor> Methods = new Dictionary<string, MethodDescriptor>
-    {
-        ["auth/authenticate"] = Auth.Descriptor.FindMethodByName("Authenticate"),
-        ["auth/role/get"] = Auth.Descriptor.FindMethodByName("RoleGet"),
-        ["auth/role/list"] = Auth.Descriptor.FindMethodByName("RoleList"),
-        ["auth/status"] = Auth.Descriptor.FindMethodByName("AuthStatus"),
-        ["auth/user/get"] = Auth.Descriptor.FindMethodByName("UserGet"),
-        ["auth/user/list"] = Auth.Descriptor.FindMethodByName("UserList"),
-        ["cluster/member/list"] = Cluster.Descriptor.FindMethodByName("MemberList"),
-        ["kv/range"] = KV.Descriptor.FindMethodByName("Range"),
-        ["kv/txn"] = KV.Descriptor.FindMethodByName("Txn"),
-        ["lease/leases"] = Lease.Descriptor.FindMethodByName("LeaseLeases"),
-        ["lease/timetolive"] = Lease.Descriptor.FindMethodByName("LeaseTimeToLive"),
-        ["maintenance/alarm"] = Maintenance.Descriptor.FindMethodByName("Alarm"),
-        ["maintenance/status"] = Maintenance.Descriptor.FindMethodByName("Status"),
-        ["tenant/list"] = TenantService.Descriptor.FindMethodByName("List"),
-        ["watch"] = Watch.Descriptor.FindMethodByName("Watch"),
-    }
-        .Concat(HistoryService.Descriptor.Methods.ToDictionary(method => $"history/{method.Name.ToLowerInvariant()}"))
-        .ToFrozenDictionary(route => "/v3/" + route.Key, route => route.Value);
-
     public async Task CallAsync(JsonExchange exchange, MethodDescriptor method)
     {
         var (request, aborted) = (await exchange.ReadAsync(method.InputType), exchange.Http.RequestAborted);

@@ -75,6 +75,37 @@ public sealed class ConsoleProxyTests
         Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Cancellation));
     }
 
+    [Theory]
+    [InlineData("/v3/auth/disable")]
+    [InlineData("/v3/auth/user/add")]
+    [InlineData("/v3/cluster/member/remove")]
+    [InlineData("/v3/maintenance/snapshot")]
+    [InlineData("/v3beta/kv/range")]
+    [InlineData("/v3/kv/range/..%2F..%2Fauth/disable")]
+    [InlineData("/console/..%2Fdebug%2Fvars")]
+    [InlineData("/debug/vars")]
+    public async Task A_path_that_the_console_does_not_use_never_reaches_the_member(string path)
+    {
+        var connections = 0;
+        using var proxy = new ConsoleListener(
+            cancellation =>
+            {
+                Interlocked.Increment(ref connections);
+                return ConnectAsync(cancellation);
+            },
+            rootPassword: "password"
+        );
+        _ = proxy.ServeAsync(Cancellation);
+        using var browser = new HttpClient();
+        Assert.True(await OpenAsync(browser, proxy));
+        var url = new Uri(new Uri(proxy.Link), path);
+        using var posted = await browser.PostAsync(url, content: null, Cancellation);
+        using var fetched = await browser.GetAsync(url, Cancellation);
+        Assert.Equal(HttpStatusCode.NotFound, posted.StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, fetched.StatusCode);
+        Assert.Equal(0, connections);
+    }
+
     [Fact]
     public async Task The_proxy_sets_a_Content_Security_Policy_that_blocks_other_origins()
     {
@@ -86,7 +117,7 @@ public sealed class ConsoleProxyTests
     }
 
     /// <summary>Exchanges the link's token for a session, as the page does.</summary>
-    static async Task<bool> OpenAsync(HttpClient browser, ConsoleProxy proxy)
+    static async Task<bool> OpenAsync(HttpClient browser, ConsoleListener proxy)
     {
         using var body = new StringContent($$"""{"token":"{{proxy.Link.Split('=')[1]}}"}""");
         using var response = await browser.PostAsync(
@@ -100,9 +131,9 @@ public sealed class ConsoleProxyTests
         return session is not null;
     }
 
-    static ConsoleProxy Serve(string? rootPassword = null)
+    static ConsoleListener Serve(string? rootPassword = null)
     {
-        var proxy = new ConsoleProxy(ConnectAsync, rootPassword);
+        var proxy = new ConsoleListener(ConnectAsync, rootPassword);
         _ = proxy.ServeAsync(Cancellation);
         return proxy;
     }

@@ -2,7 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Store.Cli.Connections;
-using Store.Cli.LocalConsole;
+using Store.Client.WebConsole;
+using Store.History.WebConsole;
 using Xunit;
 using static Store.Server.Tests.StoredObjects;
 
@@ -61,7 +62,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
         await using var console = await ConsoleProcess.StartAsync(member.Flags("root"));
         string[] paths =
         [
-            .. MemberForwarder.Methods.Keys,
+            .. ConsoleMethods.ByPath.Keys,
             "/metrics",
             "/local/info",
             "/local/restore/plan",
@@ -122,8 +123,17 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
 
     [Fact]
     public void The_proxy_maps_each_path_to_the_same_method_as_the_gateway() =>
-        Assert.All(MemberForwarder.Methods, route =>
+        Assert.All(ConsoleMethods.ByPath, route =>
             Assert.Equal(MethodRows.Table.FindRoute(route.Key)?.Descriptor, route.Value)
+        );
+
+    [Fact]
+    public void The_proxy_serves_every_page_without_a_session() =>
+        Assert.All(ConsolePages.Routes, page =>
+            Assert.Equal(
+                new ConsoleRoute.Page(page.Path),
+                new ConsoleRouter("store console").Route("GET", page.Path, name => name == "Host" ? "localhost" : "")
+            )
         );
 
     [Fact]

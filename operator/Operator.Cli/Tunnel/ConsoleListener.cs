@@ -1,26 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Operator.Cli.Platform;
+using Store.Client.WebConsole;
 
 namespace Operator.Cli.Tunnel;
 
 /// <summary>
-/// Serves a member's web console on the loopback interface, so that the browser does not need a certificate.
+/// Serves a member's web console on the loopback interface, so that the browser does not need a certificate. It sends
+/// the requests that <see cref="ConsoleRouter"/> admits to the member's JSON gateway.
 /// </summary>
-/// <remarks>
-/// Forwarded requests use the cluster's client certificate, so the proxy restricts access to a single browser:
-/// 1. The link contains a single-use token, because other local users can read the browser's command line.
-/// 2. The page exchanges the token for a session secret, which it sends in a header of every request for data. A cookie
-///    would also be sent to other ports on the loopback interface.
-/// 3. Requests from other pages are rejected based on Origin or Sec-Fetch-Site.
-/// 4. The listener accepts only its own address in the Host header, which prevents DNS rebinding.
-/// </remarks>
-sealed partial class ConsoleProxy : IDisposable
+sealed class ConsoleListener : IDisposable
 {
     /// <summary>
     /// The Content Security Policy that keeps the console page from reaching other local services, such as <c>kubectl
@@ -33,19 +24,19 @@ sealed partial class ConsoleProxy : IDisposable
 
     static readonly string[] ResponseHeaders = ["X-Content-Type-Options", "Referrer-Policy"];
 
+    readonly ConsoleRouter router = new("kubectl storecluster console");
     readonly HttpListener listener = new();
     readonly HttpClient member;
     readonly string origin;
-    readonly string session = RandomNumberGenerator.GetHexString(64);
     readonly string? rootPassword;
     string? rootToken;
-    string? token = RandomNumberGenerator.GetHexString(32);
 
     /// <param name="rootPassword">The password to authenticate with, or <c>null</c> to leave that to the page.</param>
-    public ConsoleProxy(Func<CancellationToken, Task<Stream>> connect, string? rootPassword = null)
+    public ConsoleListener(Func<CancellationToken, Task<Stream>> connect, string? rootPassword = null)
     {
-        (origin, this.rootPassword) = ($"http://127.0.0.1:{FindFreePort()}", rootPassword);
-        Link = $"{origin}/console/?token={token}";
+        this.rootPassword = rootPassword;
+        origin = $"http://127.0.0.1:{FindFreePort()}";
+        Link = router.LinkAt(origin);
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
@@ -83,70 +74,82 @@ sealed partial class ConsoleProxy : IDisposable
 
     async Task RouteAsync(HttpListenerRequest request, HttpListenerResponse response, CancellationToken cancellation)
     {
-        var isSameOrigin =
-            request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin"
-            && (request.Headers["Origin"] ?? origin) == origin;
-        var path = request.Url!.AbsolutePath;
-        var hasSession = isSameOrigin && AreEqual(request.Headers["Console-Session"], session);
-        // The pages contain no data.
-        if (request.HttpMethod == "GET" && PagePath().IsMatch(path))
-            await ForwardAsync(request, response, asRoot: false, cancellation);
-        else if (isSameOrigin && path == "/local/session" && await UsesTokenAsync(request, cancellation))
-            Reply(response, HttpStatusCode.OK, new { session });
-        else if (hasSession && path == "/local/info")
-            Reply(response, HttpStatusCode.OK, new { user = rootPassword is null ? "" : "root" });
-        else if (hasSession)
-            await ForwardAsync(request, response, asRoot: rootPassword is not null, cancellation);
-        else
-            Reply(
-                response,
-                HttpStatusCode.Forbidden,
-                new { code = 7, message = "run 'kubectl storecluster console' again for a new link" }
-            );
+        switch (router.Route(request.HttpMethod, request.Url!.AbsolutePath, name => request.Headers[name] ?? ""))
+        {
+            case ConsoleRoute.Denied denied:
+                Deny(response, denied.Reason);
+                break;
+            case ConsoleRoute.Session when router.OpenSession(await ReadTokenAsync(request, cancellation)) is { } id:
+                Reply(response, HttpStatusCode.OK, new { session = id });
+                break;
+            case ConsoleRoute.Session:
+                Deny(response, router.UsedLinkMessage);
+                break;
+            case ConsoleRoute.Info:
+                Reply(response, HttpStatusCode.OK, new { user = rootPassword is null ? "" : "root" });
+                break;
+            // The member's own redirect is not forwarded, because it could lead anywhere.
+            case ConsoleRoute.Page { Path: "/console" }:
+                response.Redirect("/console/");
+                break;
+            case ConsoleRoute.Page page:
+                await ForwardAsync(new MemberRequest(HttpMethod.Get, page.Path), response, cancellation);
+                break;
+            case ConsoleRoute.Metrics:
+                await ForwardAsync(WithCredentials(HttpMethod.Get, "/metrics", request), response, cancellation);
+                break;
+            case ConsoleRoute.Rpc rpc:
+                var body = await ReadBodyAsync(request, cancellation);
+                var call = WithCredentials(HttpMethod.Post, rpc.GatewayPath, request) with { Body = body };
+                await ForwardAsync(call, response, cancellation);
+                break;
+            default:
+                Reply(response, HttpStatusCode.NotFound, new { code = 5, message = "the console has no such path" });
+                break;
+        }
     }
 
-    async Task<bool> UsesTokenAsync(HttpListenerRequest request, CancellationToken cancellation)
+    MemberRequest WithCredentials(HttpMethod method, string path, HttpListenerRequest request) =>
+        new(method, path) { AsRoot = rootPassword is not null, BrowserToken = request.Headers["Authorization"] };
+
+    static async Task<byte[]> ReadBodyAsync(HttpListenerRequest request, CancellationToken cancellation)
+    {
+        using var content = new MemoryStream();
+        await request.InputStream.CopyToAsync(content, cancellation);
+        return content.ToArray();
+    }
+
+    /// <summary>Returns the token in a request for a session, or an empty string if the request is malformed.</summary>
+    static async Task<string> ReadTokenAsync(HttpListenerRequest request, CancellationToken cancellation)
     {
         try
         {
             var body = request.ContentLength64 is > 0 and <= 1024
                 ? await JsonNode.ParseAsync(request.InputStream, cancellationToken: cancellation)
                 : null;
-            return token is { } expected
-                && AreEqual((body as JsonObject)?["token"]?.ToString(), expected)
-                && Interlocked.Exchange(ref token, null) is not null;
+            return (body as JsonObject)?["token"]?.ToString() ?? "";
         }
         catch (JsonException)
         {
-            return false;
+            return "";
         }
     }
 
-    static bool AreEqual(string? presented, string secret) =>
-        CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(presented ?? ""),
-            Encoding.UTF8.GetBytes(secret)
-        );
+    static void Deny(HttpListenerResponse response, string message) =>
+        Reply(response, HttpStatusCode.Forbidden, new { code = 7, message });
 
     static void Reply<T>(HttpListenerResponse response, HttpStatusCode status, T body)
     {
-        (response.StatusCode, response.ContentType) = ((int)status, "application/json");
+        response.StatusCode = (int)status;
+        response.ContentType = "application/json";
         response.Close(JsonSerializer.SerializeToUtf8Bytes(body), willBlock: true);
     }
 
-    async Task ForwardAsync(
-        HttpListenerRequest request,
-        HttpListenerResponse response,
-        bool asRoot,
-        CancellationToken cancellation
-    )
+    async Task ForwardAsync(MemberRequest request, HttpListenerResponse response, CancellationToken cancellation)
     {
-        using var content = new MemoryStream();
-        if (request.HttpMethod != "GET")
-            await request.InputStream.CopyToAsync(content, cancellation);
         try
         {
-            using var reply = await SendAsync(request, content.ToArray(), asRoot, cancellation);
+            using var reply = await SendAsync(request, cancellation);
             response.StatusCode = (int)reply.StatusCode;
             response.AddHeader("Content-Security-Policy", ContentSecurityPolicy);
             response.ContentType = reply.Content.Headers.ContentType?.ToString();
@@ -163,23 +166,18 @@ sealed partial class ConsoleProxy : IDisposable
     }
 
     /// <summary>Sends a request. As root, it authenticates again if the token is missing or has expired.</summary>
-    async Task<HttpResponseMessage> SendAsync(
-        HttpListenerRequest request,
-        byte[] content,
-        bool asRoot,
-        CancellationToken cancellation
-    )
+    async Task<HttpResponseMessage> SendAsync(MemberRequest request, CancellationToken cancellation)
     {
         for (var isRetry = false; ; isRetry = true)
         {
-            if (asRoot && (isRetry || rootToken is null))
+            if (request.AsRoot && (isRetry || rootToken is null))
                 rootToken = await AuthenticateAsync(cancellation);
-            using var forwarded = new HttpRequestMessage(new(request.HttpMethod), origin + request.Url!.PathAndQuery);
-            forwarded.Content = content.Length > 0 ? new ByteArrayContent(content) : null;
-            if ((asRoot && rootToken is not null ? rootToken : request.Headers["Authorization"]) is { } authorization)
+            using var forwarded = new HttpRequestMessage(request.Method, origin + request.Path);
+            forwarded.Content = request.Body.Length > 0 ? new ByteArrayContent(request.Body) : null;
+            if ((request.AsRoot && rootToken is not null ? rootToken : request.BrowserToken) is { } authorization)
                 forwarded.Headers.TryAddWithoutValidation("Authorization", authorization);
             var reply = await member.SendAsync(forwarded, HttpCompletionOption.ResponseHeadersRead, cancellation);
-            if (!asRoot || isRetry || reply.StatusCode != HttpStatusCode.Unauthorized)
+            if (!request.AsRoot || isRetry || reply.StatusCode != HttpStatusCode.Unauthorized)
                 return reply;
             reply.Dispose();
         }
@@ -195,9 +193,6 @@ sealed partial class ConsoleProxy : IDisposable
             : null;
     }
 
-    [GeneratedRegex(@"^/console/[\w.-]*$", RegexOptions.None, matchTimeoutMilliseconds: 1_000)]
-    private static partial Regex PagePath();
-
     /// <summary>Finds an unused port, because HttpListener cannot select one automatically.</summary>
     static int FindFreePort()
     {
@@ -210,5 +205,16 @@ sealed partial class ConsoleProxy : IDisposable
     {
         listener.Close();
         member.Dispose();
+    }
+
+    /// <summary>A request to the member. Its method and path come from the route, never from the browser.</summary>
+    sealed record MemberRequest(HttpMethod Method, string Path)
+    {
+        public byte[] Body { get; init; } = [];
+
+        public bool AsRoot { get; init; }
+
+        /// <summary>The token of a user who has authenticated on the page.</summary>
+        public string? BrowserToken { get; init; }
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Store.Client;
+using Store.Client.WebConsole;
 using Store.History.WebConsole;
 using Store.Protocol;
 using Store.Protocol.LocalConsole;
@@ -17,11 +18,11 @@ namespace Store.Cli.LocalConsole;
 /// Serves the console on the loopback interface. The pages come from this program instead of the member, so a member
 /// cannot run code that has access to the user's kubeconfig.
 /// </summary>
-sealed class ConsoleProxy(MemberForwarder member, RestoreRoutes restores, ProxyInfo info)
+sealed class ConsoleListener(MemberForwarder member, RestoreRoutes restores, ProxyInfo info)
 {
     const int MaxRequestBytes = 16 << 20;
 
-    readonly BrowserSession session = new();
+    readonly ConsoleRouter router = new("store console");
     readonly Dictionary<string, RequestDelegate> pages = ConsolePages.Routes.ToDictionary(
         route => route.Path,
         route => route.Handler
@@ -55,7 +56,7 @@ sealed class ConsoleProxy(MemberForwarder member, RestoreRoutes restores, ProxyI
                 $"cannot listen on port {port} ({exception.GetBaseException().Message}); specify another --port"
             );
         }
-        started(new($"{application.Urls.Single()}/console/?token={session.Token}"));
+        started(new Uri(router.LinkAt(application.Urls.Single())));
         await application.WaitForShutdownAsync();
     }
 
@@ -74,35 +75,28 @@ sealed class ConsoleProxy(MemberForwarder member, RestoreRoutes restores, ProxyI
 
     Task RouteAsync(JsonExchange exchange, HttpRequest request)
     {
-        var path = request.Path.Value ?? "";
-        if (!BrowserSession.IsLoopbackHost(request))
-            throw Denied("the console accepts only the host names 127.0.0.1 and localhost");
-        // The pages contain no data.
-        if (pages.TryGetValue(path is "/" ? "/console" : path, out var page))
-            return page(exchange.Http);
+        var route = router.Route(request.Method, request.Path.Value ?? "", name => request.Headers[name].ToString());
+        if (route is ConsoleRoute.Page page && pages.TryGetValue(page.Path, out var servePage))
+            return servePage(exchange.Http);
         exchange.Http.Response.Headers.XContentTypeOptions = "nosniff";
         exchange.Http.Response.Headers.CacheControl = "no-store";
-        if (!BrowserSession.IsSameOrigin(request))
-            throw Denied("cross-site requests are not allowed");
-        if (path == "/local/session")
-            return OpenSessionAsync(exchange);
-        if (!session.Admits(request))
-            throw Denied("this browser has no session; run 'store console' again for a new link");
-        return path switch
+        return route switch
         {
-            "/local/info" => exchange.RespondAsync(info),
-            "/local/restore/plan" => restores.PlanAsync(exchange),
-            "/local/restore/apply" => restores.ApplyAsync(exchange),
-            "/metrics" => member.MetricsAsync(exchange),
-            _ when MemberForwarder.Methods.TryGetValue(path, out var method) => member.CallAsync(exchange, method),
+            ConsoleRoute.Denied denied => throw Denied(denied.Reason),
+            ConsoleRoute.Session => OpenSessionAsync(exchange),
+            ConsoleRoute.Info => exchange.RespondAsync(info),
+            ConsoleRoute.PlanRestore => restores.PlanAsync(exchange),
+            ConsoleRoute.ApplyRestore => restores.ApplyAsync(exchange),
+            ConsoleRoute.Metrics => member.MetricsAsync(exchange),
+            ConsoleRoute.Rpc rpc => member.CallAsync(exchange, rpc.Method),
             _ => PlainResponse.NotFoundAsync(exchange.Http),
         };
     }
 
     async Task OpenSessionAsync(JsonExchange exchange)
     {
-        var secret = session.Exchange((await exchange.ReadAsync<SessionRequest>()).Token)
-            ?? throw Denied("this link has already been used; run 'store console' again for a new link");
+        var secret = router.OpenSession((await exchange.ReadAsync<SessionRequest>()).Token)
+            ?? throw Denied(router.UsedLinkMessage);
         await exchange.RespondAsync(new SessionResponse { Session = secret });
     }
 
