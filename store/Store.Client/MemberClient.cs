@@ -44,7 +44,7 @@ public sealed class MemberClient : IDisposable
     ) => CallAsync(call, DefaultRequestTimeout, cancellationToken);
 
     /// <summary>Sends a short unary request.</summary>
-    /// <param name="timeout">The limit that applies unless <see cref="MemberOptions.CommandTimeout"/> is set.</param>
+    /// <param name="timeout">See <see cref="Deadline"/>.</param>
     public Task<T> CallAsync<T>(
         Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call,
         TimeSpan timeout,
@@ -125,6 +125,17 @@ public sealed class MemberClient : IDisposable
         return await http.SendAsync(request, cancellationToken);
     }
 
+    /// <summary>
+    /// Returns the deadline for a short request. The first request also establishes the connection, so its deadline
+    /// must not cut short a dial timeout that the user has chosen.
+    /// </summary>
+    /// <param name="timeout">The limit that applies unless <see cref="MemberOptions.CommandTimeout"/> is set.</param>
+    public DateTime Deadline(TimeSpan timeout)
+    {
+        var dial = hasConnected ? TimeSpan.Zero : Options.DialTimeout.GetValueOrDefault();
+        return DateTime.UtcNow + dial + (Options.CommandTimeout ?? timeout);
+    }
+
     /// <summary>Opens a channel to another member with this client's settings. The caller must dispose it.</summary>
     public GrpcChannel OpenChannel(Uri endpoint) =>
         GrpcChannel.ForAddress(
@@ -144,22 +155,12 @@ public sealed class MemberClient : IDisposable
         http.Dispose();
     }
 
-    /// <summary>
-    /// The first request also establishes the connection, so its deadline must not cut short a dial timeout that the
-    /// user has chosen.
-    /// </summary>
-    DateTime Deadline(TimeSpan timeout)
-    {
-        var dial = hasConnected ? TimeSpan.Zero : Options.DialTimeout.GetValueOrDefault();
-        return DateTime.UtcNow + dial + (Options.CommandTimeout ?? timeout);
-    }
-
     ClientException Unreachable(Exception cause, RpcException failure) =>
         new(
             cause is ClientException untrusted
                 ? $"{Options.Endpoint}: {untrusted.Message}"
                 : $"cannot connect to a member at {Options.Endpoint} ({cause.Message}); start the member or specify its"
-                    + " client URL with --endpoint",
+                    + " client URL with --endpoints",
             failure
         );
 
@@ -181,11 +182,8 @@ public sealed class MemberClient : IDisposable
 
     async Task<string> AuthenticateAsync(string user, CancellationToken cancellationToken)
     {
-        var password = Options.PasswordFile is { } file
-            ? CertificateFiles.Read(file, File.ReadAllText).Trim()
-            : Options.Password ?? "";
         var response = await new Auth.AuthClient(channel).AuthenticateAsync(
-            new AuthenticateRequest { Name = user, Password = password },
+            new AuthenticateRequest { Name = user, Password = Options.ReadPassword() ?? "" },
             deadline: Deadline(DefaultRequestTimeout),
             cancellationToken: cancellationToken
         );

@@ -42,4 +42,9 @@ public sealed record MemberOptions(Uri Endpoint)
 
     /// <summary>The size limit of a response, or <c>null</c> for none.</summary>
     public int? MaxResponseBytes { get; init; }
+
+    /// <summary>Returns the current password, or <c>null</c> if there is none.</summary>
+    /// <exception cref="ClientException">The password file cannot be read.</exception>
+    public string? ReadPassword() =>
+        PasswordFile is null ? Password : CertificateFiles.Read(PasswordFile, File.ReadAllText).Trim();
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Store.Cli.Keys;
 using Store.Cli.LocalConsole;
 using Store.Cli.Options;
@@ -46,40 +47,27 @@ static class CommandTree
 
     public static Command Create()
     {
-        var version = new Command("version", "Print version information.");
-        version.SetAction(_ => Console.WriteLine(ServerVersion.Text));
-        Command[] commands =
-        [
-            version,
-            SnapshotCommand.Create(),
-            AgentCommand.Create(),
-            .. HistoryCommands.Create(),
-            ConsoleCommand.Create(),
-            TenantCommands.Create(),
-            StandbyCommands.Create(),
-            DebugCommand.Create(),
-            InspectCommand.Create(),
-            MigrateCommand.Create(),
-            KubeadmCommand.Create(),
-            RecoverCommand.Create(),
-            SalvageCommand.Create(),
-            CompletionCommand.Create(),
-            CompletionCommand.CreateHandler(),
-        ];
         // The member flags are registered only for shell completion. CommandLine parses them using etcd's syntax.
         var flags = MemberFlagOptions.Only([.. FlagTable.Documented.Select(flag => flag.Name).Except(["help"])]);
         var root = new Command("store").WithOptions(flags.All);
-        Array.ForEach(commands, root.Add);
+        foreach (var command in Groups().SelectMany(group => group.Commands))
+            root.Add(command);
+        root.Add(CompletionCommand.CreateHandler());
         return root;
     }
 
-    public static string Usage(Command root) =>
-        $"Usage:\n  {"store [flags]", -20}Start a member.\n"
-        + string.Concat(
-            from command in root.Subcommands
-            where !command.Hidden
-            select $"  store {command.Name, -14}{command.Description!.Split('\n')[0]}\n"
-        );
+    /// <summary>Lists the commands by task.</summary>
+    public static string Usage()
+    {
+        var text = new StringBuilder("Usage:\n").Append(UsageLine("[flags]", "Start a member."));
+        foreach (var (title, commands) in Groups())
+        {
+            text.Append('\n').Append(title).Append(":\n");
+            foreach (var command in commands)
+                text.Append(UsageLine(command.Name, command.Description!.Split('\n')[0]));
+        }
+        return text.ToString();
+    }
 
     /// <summary>Returns the error for a first argument that is neither a flag nor a command.</summary>
     public static string Unknown(Command root, string word)
@@ -93,4 +81,26 @@ static class CommandTree
             ? $"unknown command '{word}'; did you mean '{suggestion}'?"
             : $"'{word}' is not a valid flag; see --help";
     }
+
+    static (string Title, Command[] Commands)[] Groups() =>
+        [
+            ("Browse and undo changes", [.. HistoryCommands.Create(), ConsoleCommand.Create()]),
+            ("Back up and restore", [AgentCommand.Create(), SnapshotCommand.Create()]),
+            ("Manage tenants and standbys", [TenantCommands.Create(), StandbyCommands.Create()]),
+            ("Migrate from etcd", [MigrateCommand.Create(), KubeadmCommand.Create()]),
+            (
+                "Troubleshoot and repair",
+                [DebugCommand.Create(), InspectCommand.Create(), RecoverCommand.Create(), SalvageCommand.Create()]
+            ),
+            ("Other commands", [CreateVersionCommand(), CompletionCommand.Create()]),
+        ];
+
+    static Command CreateVersionCommand()
+    {
+        var version = new Command("version", "Print version information.");
+        version.SetAction(_ => Console.WriteLine(ServerVersion.Text));
+        return version;
+    }
+
+    static string UsageLine(string name, string description) => $"  store {name, -14}{description}\n";
 }

@@ -58,7 +58,7 @@ static async Task<int> RunMemberAsync(string[] args)
                 Console.Error.WriteLine(NoArgumentsHint(serve.Options.DataDirectory));
             return await StoreProcess.RunAsync(serve.Options);
         case CommandLine.Help help:
-            Console.WriteLine($"{CommandTree.Usage(CommandTree.Create())}\n{help.Flags}");
+            Console.WriteLine($"{CommandTree.Usage()}\n{help.Flags}");
             return 0;
         case CommandLine.Print print:
             Console.WriteLine(print.Text);

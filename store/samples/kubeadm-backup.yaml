@@ -22,7 +22,7 @@ spec:
         - --location=/mnt/etcd-backups
         - --encryption-key-file=/etc/store-backup/key
         - --scratch-dir=/scratch
-        - --endpoint=https://127.0.0.1:2379
+        - --endpoints=https://127.0.0.1:2379
         - --cacert=/etc/kubernetes/pki/etcd/ca.crt
         - --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt
         - --key=/etc/kubernetes/pki/etcd/healthcheck-client.key

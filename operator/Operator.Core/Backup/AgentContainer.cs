@@ -139,7 +139,7 @@ public static class AgentContainer
     {
         var spec = cluster.Spec;
         var host = $"$({Pod}).{Names.PeerService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
-        yield return $"--endpoint={ClientModes.Scheme(spec.Tls.Client.Mode)}://{host}:{Ports.Client}";
+        yield return $"--endpoints={ClientModes.Scheme(spec.Tls.Client.Mode)}://{host}:{Ports.Client}";
         // The certificates are needed even in Plaintext mode, because other members advertise https during a mode
         // change.
         var directory = MemberTls.DirectoryPath(TlsSide.Client);

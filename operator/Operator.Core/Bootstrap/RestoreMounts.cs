@@ -39,7 +39,7 @@ sealed record RestoreMounts(
             restore.EncryptionKeySecret
         );
         return new(
-            [$"--from={mounts.Location}", .. mounts.Arguments(), .. RecoveryPointArguments(restore), Scratch],
+            [$"--location={mounts.Location}", .. mounts.Arguments(), .. RecoveryPointArguments(restore), Scratch],
             [.. mounts.Mounts()],
             [.. mounts.Volumes()]
         );
@@ -84,10 +84,10 @@ sealed record RestoreMounts(
     static IEnumerable<string> RecoveryPointArguments(RestoreSpec restore)
     {
         if (restore.BackupSetId is { } cluster)
-            yield return $"--backup-cluster={cluster.PadLeft(16, '0')}";
+            yield return $"--backup-set={cluster.PadLeft(16, '0')}";
         if (restore.Time is { } time)
-            yield return $"--to-time={time}";
+            yield return $"--at={time}";
         if (restore.Revision is { } revision)
-            yield return $"--to-revision={revision}";
+            yield return $"--at={revision}";
     }
 }

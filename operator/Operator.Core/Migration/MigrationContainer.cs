@@ -36,7 +36,7 @@ public static class MigrationContainer
         [
             $"--from={string.Join(',', etcd.Endpoints)}",
             .. etcd.CredentialsSecret is null ? Array.Empty<string>() : [$"--credentials-dir={CredentialsDirectory}"],
-            $"--switch-file={SwitchDirectory}/{Switch}",
+            $"--promote-file={SwitchDirectory}/{Switch}",
             $"--listen-status-urls=http://0.0.0.0:{Ports.Agent}",
             $"--name={member.Name}",
             $"--data-dir=/data/{member.Name}",

@@ -130,7 +130,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
             ));
             reason =
                 AmbiguousTime.Explain(FormatTime(at), [.. revisions.Distinct()])
-                + ". Specify a revision instead of a time, using --to-revision (spec.revision in a StoreRestore)";
+                + ". Specify a revision instead of a time, with --at (spec.revision in a StoreRestore)";
             return null;
         }
         var plan = points

@@ -116,7 +116,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             : throw new BackupException(
                 BackupFailure.Denied,
                 "the backup agent does not have the private key to decrypt the backups for that time; restore them to a"
-                    + " separate store with 'store snapshot restore --from', and then query that store"
+                    + " separate store with 'store snapshot restore --location', and then query that store"
             );
 
     static IEnumerable<IReadOnlyList<T>> InChunks<T>(IEnumerable<T> items)

@@ -32,7 +32,7 @@ public static class RecoveryPlanner
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"the location contains backups of multiple clusters: {string.Join(", ", descriptions)}; select one"
-                    + $" with --backup-cluster (backupSetID on Kubernetes)"
+                    + $" with --backup-set (backupSetID on Kubernetes)"
             );
         }
         var own = clusters[0].ToList();
@@ -42,7 +42,7 @@ public static class RecoveryPlanner
             throw new BackupException(
                 other.Failure,
                 $"{other.Message}. That backup belongs to a different cluster and is newer than all usable backups; to"
-                    + $" restore the usable backups, specify --backup-cluster {NameOf(content, plan.Chain[0])}"
+                    + $" restore the usable backups, specify --backup-set {NameOf(content, plan.Chain[0])}"
                     + $" (backupSetID on Kubernetes)"
             );
         return

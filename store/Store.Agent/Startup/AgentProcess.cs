@@ -176,7 +176,7 @@ public static class AgentProcess
                 return http.Response.WriteAsync(JsonSerializer.Serialize(state.Status, StatusJson.Default.AgentStatus));
             case FullBackupEndpoint.Path when HttpMethods.IsPost(http.Request.Method):
                 return options.Member.CertFile is null
-                    ? FullBackupEndpoint.HandleAsync(http, state, options.Member.PasswordFile, options.RequestToken)
+                    ? FullBackupEndpoint.HandleAsync(http, state, options.Member, options.RequestToken)
                     : FullBackupEndpoint.RejectAsync(http);
             case "/health":
                 http.Response.ContentType = "application/json";

@@ -47,7 +47,7 @@ static class ControlEndpoint
                     );
                 }));
         var application = builder.Build();
-        application.Run(http => RespondAsync(http, state, member.PasswordFile));
+        application.Run(http => RespondAsync(http, state, member));
         return await SidecarServer.ListenAsync(application, "listen-control-urls", url);
     }
 
@@ -81,10 +81,10 @@ static class ControlEndpoint
                     .IsTrusted,
         };
 
-    static Task RespondAsync(HttpContext http, AgentState state, string? passwordFile)
+    static Task RespondAsync(HttpContext http, AgentState state, MemberOptions member)
     {
         if (http.Request.Path.Value == FullBackupEndpoint.Path && HttpMethods.IsPost(http.Request.Method))
-            return FullBackupEndpoint.HandleAsync(http, state, passwordFile);
+            return FullBackupEndpoint.HandleAsync(http, state, member);
         http.Response.StatusCode = StatusCodes.Status404NotFound;
         return http.Response.WriteAsync("404 page not found\n");
     }

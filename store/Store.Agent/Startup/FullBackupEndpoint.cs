@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Store.Agent.Monitoring;
+using Store.Client;
 
 namespace Store.Agent.Startup;
 
@@ -24,7 +25,7 @@ static class FullBackupEndpoint
     /// <param name="token">
     /// The shared secret to use if the agent has no password, or <c>null</c> if no secret is required.
     /// </param>
-    public static Task HandleAsync(HttpContext http, AgentState state, string? passwordFile, string? token = null)
+    public static Task HandleAsync(HttpContext http, AgentState state, MemberOptions member, string? token = null)
     {
         var after = http.Request.Query["after"].ToString();
         // Reject browser requests, because any website could otherwise send one through the browser of a user who can
@@ -32,7 +33,7 @@ static class FullBackupEndpoint
         var isFromBrowser = http.Request.Headers.Origin.Count > 0 || http.Request.Headers["Sec-Fetch-Site"].Count > 0;
         var (code, message) = isFromBrowser
             ? (StatusCodes.Status403Forbidden, "backup requests from web browsers are not allowed")
-            : Authorize(after, http.Request.Headers.Authorization.ToString(), passwordFile, token);
+            : Authorize(after, http.Request.Headers.Authorization.ToString(), member, token);
         // Without the "after" query parameter, any existing full backup would satisfy the request.
         if (code == StatusCodes.Status202Accepted && !http.Request.Query.ContainsKey("after"))
             (code, message) = (
@@ -55,11 +56,11 @@ static class FullBackupEndpoint
         );
     }
 
-    static (int Code, string Message) Authorize(string after, string authorization, string? passwordFile, string? token)
+    static (int Code, string Message) Authorize(string after, string authorization, MemberOptions member, string? token)
     {
         try
         {
-            if ((passwordFile is null ? token : File.ReadAllText(passwordFile).Trim()) is not { } secret)
+            if ((member.ReadPassword() ?? token) is not { } secret)
                 return (StatusCodes.Status202Accepted, Accepted);
             var expected = HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(secret),
@@ -74,9 +75,12 @@ static class FullBackupEndpoint
                 ? (StatusCodes.Status202Accepted, Accepted)
                 : (StatusCodes.Status401Unauthorized, "the request is not signed with the agent's password");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (ClientException e)
         {
-            return (StatusCodes.Status503ServiceUnavailable, $"the agent cannot read its password: {e.Message}");
+            return (
+                StatusCodes.Status503ServiceUnavailable,
+                $"the agent cannot read its password: {e.InnerException?.Message}"
+            );
         }
     }
 }

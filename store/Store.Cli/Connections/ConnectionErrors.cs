@@ -28,7 +28,10 @@ static class ConnectionErrors
             { StatusCode: StatusCode.PermissionDenied } =>
                 "permission denied: the user lacks read or write permission for some keys in this range; specify a"
                     + " smaller range",
-            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "timed out"),
+            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(
+                await ConnectionOptions.EndpointsAsync(parsed),
+                "timed out"
+            ),
             // Without a local cause, the status is the member's own, such as that of a standby that rejects a write.
             { Status.DebugException: not null } failure => await DescribeFailureAsync(failure.Status, parsed),
             { } rejected => rejected.Status.Detail,
@@ -36,40 +39,41 @@ static class ConnectionErrors
         };
 
     static string Unreachable(
-        ParseResult parsed,
+        string[] endpoints,
         string cause,
         string advice = "check --endpoints or ETCDCTL_ENDPOINTS"
-    ) => $"cannot connect to a member at {string.Join(", ", ConnectionOptions.Endpoints(parsed))} ({cause}); {advice}";
+    ) => $"cannot connect to a member at {string.Join(", ", endpoints)} ({cause}); {advice}";
 
     /// <summary>Determines why the last endpoint failed, because gRPC reports only that it could not connect.</summary>
     static async Task<string> DescribeFailureAsync(Status status, ParseResult parsed)
     {
+        var endpoints = await ConnectionOptions.EndpointsAsync(parsed);
         var causes = new List<Exception>();
         for (var cause = status.DebugException; cause is not null; cause = cause.InnerException)
             causes.Add(cause);
         var socket = causes.OfType<SocketException>().FirstOrDefault();
         if (socket is { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) })
-            return Unreachable(parsed, socket.Message);
-        var member = ConnectionOptions.Read(parsed, ConnectionOptions.Endpoints(parsed)[^1]);
+            return Unreachable(endpoints, socket.Message);
+        var member = ConnectionOptions.Read(parsed, endpoints[^1]);
         var scheme = await ProbeSchemeAsync(member.Endpoint);
         if (scheme is not null && scheme != member.Endpoint.Scheme)
-            return Unreachable(parsed, $"the port serves {scheme}, not {member.Endpoint.Scheme}");
+            return Unreachable(endpoints, $"the port serves {scheme}, not {member.Endpoint.Scheme}");
         if (causes.OfType<AuthenticationException>().FirstOrDefault() is { } failure)
             return Unreachable(
-                parsed,
+                endpoints,
                 $"TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}; check whether --cacert is"
                     + $" required"
             );
         // With TLS 1.3, the client's handshake succeeds before the member checks the client certificate.
         return scheme == "https" && causes.Exists(cause => cause is IOException or ObjectDisposedException)
             ? Unreachable(
-                parsed,
+                endpoints,
                 "the member closed the TLS connection",
                 member.CertFile is null
                     ? "if it requires a client certificate, specify --cert and --key"
                     : "check that it trusts the certificate in --cert"
             )
-            : Unreachable(parsed, causes.LastOrDefault()?.Message ?? status.Detail);
+            : Unreachable(endpoints, causes.LastOrDefault()?.Message ?? status.Detail);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ public sealed class MemberConnection(MemberClient member) : IDisposable
     /// <exception cref="ClientException">No endpoint responds. The exception describes the last failure.</exception>
     public static async Task<MemberConnection> OpenAsync(ParseResult parsed)
     {
-        var endpoints = ConnectionOptions.Endpoints(parsed);
+        var endpoints = await ConnectionOptions.EndpointsAsync(parsed);
         for (var i = 0; ; i++)
         {
             var member = new MemberClient(ConnectionOptions.Read(parsed, endpoints[i]));

@@ -4,8 +4,6 @@ using System.Text.Json;
 using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Options;
-using Store.Cli.Output;
-using Store.Client;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
@@ -36,20 +34,7 @@ public abstract record Invocation(ParseResult Parsed, MemberConnection Connectio
             : throw new ConfigurationException($"-o must be {string.Join(" or ", supported)}, not '{format}'");
     }
 
-    /// <summary>Parses a point-in-time option. Returns <c>null</c> if the option was not specified.</summary>
-    public PointInTime? GetPointInTime(Option<string> option)
-    {
-        if (Parsed.GetValue(option) is not { } text)
-            return null;
-        var point = PointInTimeSyntax.Parse(text, out var isYesterday)
-            ?? throw new ConfigurationException(
-                $"{option.Name} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
-                    + $" not '{text}'"
-            );
-        if (isYesterday)
-            Error.WriteLine($"{text} is later than the current time; using {TimeFormat.Format(point.TimeMs)}.");
-        return point;
-    }
+    public PointInTime? GetPointInTime(Option<string> option) => UserInput.ReadPointInTime(Parsed, option);
 
     public PointInTime GetRequiredPointInTime(Option<string> option) =>
         GetPointInTime(option)
@@ -66,13 +51,8 @@ public abstract record Invocation(ParseResult Parsed, MemberConnection Connectio
         where T : IMessage =>
         Has(Vocabulary.Reveal) ? response : DisplayValues.Convert(response, ValueDisplay.MaskedSecrets);
 
-    /// <summary>Prompts for confirmation. The end of the input counts as no.</summary>
-    public bool Confirm(string question)
-    {
-        Out.Write($"{question} [y/N] ");
-        Out.Flush();
-        return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
-    }
+    /// <inheritdoc cref="UserInput.Confirm"/>
+    public bool Confirm(string question) => UserInput.Confirm(Parsed, question);
 
     /// <summary>Prints a message in the gateway's JSON encoding.</summary>
     public void WriteJson(IMessage message)

@@ -26,11 +26,7 @@ static class ChangesCommand
     /// </summary>
     const int LinesPerRevision = 20;
 
-    static readonly Option<string> Since = Vocabulary.CreatePointInTimeOption(
-        "--since",
-        "--from",
-        "List only changes after this point in time."
-    );
+    static readonly Option<string> Since = Vocabulary.Since("List only changes after this point in time.");
     static readonly Option<bool> Deleted = new("--deleted") { Description = "List only deletions." };
     static readonly Option<bool> Summary = new("--summary")
     {

@@ -13,7 +13,7 @@ static class DiffCommand
         Compare keys between two points in time.
 
         For example:
-          store diff /config/ --from 10m
+          store diff /config/ --since 10m
 
         {HistoryCommands.SyntaxHelp}
         """;
@@ -23,12 +23,8 @@ static class DiffCommand
     /// </summary>
     const int MaxBufferedChanges = 10_000;
 
-    static readonly Option<string> From = Vocabulary.CreatePointInTimeOption(
-            "--from",
-            "--since",
-            "Point in time to compare from. Required."
-        ),
-        To = Vocabulary.CreatePointInTimeOption("--to", "--at", "Point in time to compare to (default: now).");
+    static readonly Option<string> Since = Vocabulary.Since("Point in time to compare from. Required."),
+        Until = Vocabulary.Until("Point in time to compare to (default: now).");
 
     static readonly Option<bool> Stat = new("--stat")
     {
@@ -43,11 +39,11 @@ static class DiffCommand
                 Arity = ArgumentArity.ZeroOrOne,
                 Description = "Key to compare (default: all keys).",
             },
-            From,
-            To,
+            Since,
+            Until,
             Stat,
             HistoryCommands.Prefix,
-        }.WithAction(RunAsync, From);
+        }.WithAction(RunAsync, Since);
 
     static async Task<int> RunAsync(HistoryInvocation run)
     {
@@ -55,8 +51,8 @@ static class DiffCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            From = run.GetRequiredPointInTime(From),
-            To = run.GetPointInTime(To),
+            From = run.GetRequiredPointInTime(Since),
+            To = run.GetPointInTime(Until),
             CountOnly = run.Has(Stat),
         };
         var responses = run.Masked(run.Connection.DifferenceAsync(request));

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
-using Store.Cli.Options;
 using Store.Cli.Output;
 
 namespace Store.Cli.Keys;
@@ -23,7 +22,7 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         if (run.Has(RestoreWorkflow.DryRun))
             return 0;
         var writes = plan.Objects.Count(planned => planned.IsWrite);
-        if (writes > 0 && !run.Has(Vocabulary.Yes) && !run.Confirm("Apply these changes?"))
+        if (writes > 0 && !run.Confirm("Apply these changes?"))
         {
             await run.Out.WriteLineAsync("Nothing was written.");
             return 1;
@@ -44,7 +43,7 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         if (failed > 0)
             await run.Error.WriteLineAsync(
                 "store restore: the restore is incomplete; fix the reported causes, and run the command again"
-                    + (request.To is null ? " to continue" : $" with --to {plan.To.Revision} to continue")
+                    + (request.To is null ? " to continue" : $" with --at {plan.To.Revision} to continue")
             );
         else if (unrestorable > 0)
             await run.Error.WriteLineAsync("store restore: the objects marked unrestorable were not restored");

@@ -15,20 +15,18 @@ static class RestoreKeysCommand
         Restore deleted or changed keys or Kubernetes objects to a point in time.
 
         For example:
-          store restore /config/ --to 10m
+          store restore /config/ --at 10m
           store restore --namespace shop
-          store restore --namespace shop --resource deployment/web --to 10m
+          store restore --namespace shop --resource deployment/web --at 10m
 
         The command prints its plan and prompts for confirmation before it writes.
         Kubernetes objects are restored through the API server. To write their keys directly, pass --raw.
-        Without --to, the latest deletion of the namespace or object is undone, and existing objects are unchanged.
+        Without --at, the latest deletion of the namespace or object is undone, and existing objects are unchanged.
         Keys attached to a lease are never restored, because that could revive an expired lock or leader.
         {HistoryCommands.SyntaxHelp}
         """;
 
-    static readonly Option<string> To = Vocabulary.CreatePointInTimeOption(
-            "--to",
-            "--at",
+    static readonly Option<string> At = Vocabulary.At(
             "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
         ),
         Namespace =
@@ -61,7 +59,7 @@ static class RestoreKeysCommand
         var command = new Command("restore", Description)
         {
             new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne },
-            To,
+            At,
             OnlyDeleted,
             DeleteNew,
             RestoreWorkflow.DryRun,
@@ -71,7 +69,7 @@ static class RestoreKeysCommand
         };
         foreach (var option in ObjectOptions)
             command.Add(option);
-        return command.WithAction(RunAsync, To);
+        return command.WithAction(RunAsync, At);
     }
 
     static Task<int> RunAsync(HistoryInvocation run)
@@ -90,12 +88,12 @@ static class RestoreKeysCommand
                 "specify the key to restore, or --namespace; to restore all keys, use \"\" with --prefix"
             );
         var undoesDeletion =
-            run.Parsed.GetValue(To) is null
+            run.Parsed.GetValue(At) is null
             && run.Keys.IsSingleKey
             && !run.Has(RestoreWorkflow.Raw)
             && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
         return objectOption is not null || undoesDeletion
-            ? RestoreObjectsAsync(run, run.GetPointInTime(To))
+            ? RestoreObjectsAsync(run, run.GetPointInTime(At))
             : RestoreKeysAsync(run);
     }
 
@@ -105,7 +103,7 @@ static class RestoreKeysCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            To = run.GetRequiredPointInTime(To),
+            To = run.GetRequiredPointInTime(At),
             OnlyDeleted = run.Has(OnlyDeleted),
             DeleteNew = run.Has(DeleteNew),
             Raw = run.Has(RestoreWorkflow.Raw),

@@ -55,7 +55,7 @@ static class RevertCommand
         var key = found is null ? "KEY" : ShellQuoting.Quote(ObjectHistory.BytesOf(found));
         return new(
             $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; run 'store"
-                + $" restore {key} --to {revision - 1}' instead"
+                + $" restore {key} --at {revision - 1}' instead"
         );
     }
 }

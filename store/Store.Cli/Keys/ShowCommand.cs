@@ -22,11 +22,7 @@ static class ShowCommand
         {HistoryCommands.SyntaxHelp}
         """;
 
-    static readonly Option<string> At = Vocabulary.CreatePointInTimeOption(
-        "--at",
-        "--to",
-        "Point in time to read. Required."
-    );
+    static readonly Option<string> At = Vocabulary.At("Point in time to read. Required.");
 
     public static Command Create() =>
         new Command("show", Description) { new Argument<string>("KEY"), At, HistoryCommands.Prefix }.WithAction(

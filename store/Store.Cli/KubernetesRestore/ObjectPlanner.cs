@@ -258,6 +258,6 @@ sealed class ObjectPlanner(
         new(
             key,
             ObjectAction.Unrestorable,
-            [$"{reason}; to bypass the API server: store restore {ShellQuoting.Quote($"{key}")} --to {revision} --raw"]
+            [$"{reason}; to bypass the API server: store restore {ShellQuoting.Quote($"{key}")} --at {revision} --raw"]
         );
 }

@@ -67,16 +67,16 @@ sealed class ObjectSelection(MemberConnection connection, ObjectRestoreRequest r
     async Task<PointInTime> BeforeDeletionAsync(ObjectHistory history)
     {
         var key = (request.Keys is [var only] ? KubernetesKey.Under(prefix, only) : NamespaceKey)
-            ?? throw new ConfigurationException("--to is required unless you select a namespace or a single key");
+            ?? throw new ConfigurationException("--at is required unless you select a namespace or a single key");
         var name = ObjectText.Title(key);
         var deletion = await history.DeletionAsync(key)
             ?? throw new ConfigurationException(
-                $"the history contains no deletion of {name}; check the name, or specify a point in time with --to"
+                $"the history contains no deletion of {name}; check the name, or specify a point in time with --at"
             );
         // The namespace was emptied before its key was removed, and the start of that is visible only in the value.
         return key == NamespaceKey && KubernetesObject.IsEncrypted(deletion.Before.Value)
             ? throw new ConfigurationException(
-                $"{name} is encrypted, so the start of its deletion is unknown; use --to"
+                $"{name} is encrypted, so the start of its deletion is unknown; use --at"
             )
             : new() { Revision = deletion.Position.Revision - 1 };
     }

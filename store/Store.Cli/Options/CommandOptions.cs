@@ -14,7 +14,7 @@ namespace Store.Cli.Options;
 public static class CommandOptions
 {
     /// <summary>The option that selects one of etcdutl's output formats.</summary>
-    public static readonly Option<string> WriteOut = new("--write-out", "-w")
+    public static readonly Option<string> WriteOut = new("--write-out", "-w", "-o")
     {
         Description = "Output format. Defaults to simple.",
         Recursive = true,
@@ -77,17 +77,23 @@ public static class CommandOptions
             : throw Invalid(WriteOut, $"one of {string.Join(", ", Formats)}", format);
 
     public static long? GetNumber(this ParseResult parsed, Option<string> option) =>
-        parsed.GetValue(option) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
-        : throw Invalid(option, "a non-negative integer", text);
+        parsed.GetValue(option) is { } text ? ParseNumber(option, text) : null;
 
     public static TimeSpan? GetDuration(this ParseResult parsed, Option<string> option) =>
-        parsed.GetValue(option) is not { } text ? null
-        : GoDuration.Parse(text) is { Ticks: >= 0 } duration ? duration
-        : throw Invalid(option, "a duration such as 500ms, 5s or 1h30m", text);
+        parsed.GetValue(option) is { } text ? ParseDuration(option, text) : null;
 
     public static Uri? GetUrl(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is { } text ? ParseUrl(option, text) : null;
+
+    public static long ParseNumber(Option option, string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw Invalid(option, "a non-negative integer", text);
+
+    public static TimeSpan ParseDuration(Option option, string text) =>
+        GoDuration.Parse(text) is { Ticks: >= 0 } duration
+            ? duration
+            : throw Invalid(option, "a duration such as 500ms, 5s or 1h30m", text);
 
     public static Uri ParseUrl(Option option, string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"

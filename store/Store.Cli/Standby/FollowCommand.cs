@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Store.Cli.Links;
+using Store.Cli.Options;
 using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Replication;
@@ -26,30 +27,27 @@ static class FollowCommand
         Description = "Comma-separated client URLs of the source, or its backup location, such as s3://BUCKET/PREFIX.",
     };
 
-    static readonly Option<string> Endpoint =
-            new("--storage-endpoint") { HelpName = "URL", Description = "URL of the backup location's object store." },
-        Region = new("--s3-region") { HelpName = "NAME", Description = "Region of the S3 bucket." };
-
-    static readonly Option<bool> PathStyle = new("--s3-path-style")
-    {
-        Description = "Use path-style bucket addressing, which most S3-compatible servers require.",
-    };
-
     public static Command Create() =>
         new Command("follow", Description) { Urls }.WithStandbyAction(
             RunAsync,
             SourceOptions.Credentials,
-            Endpoint,
-            Region,
-            PathStyle,
+            Vocabulary.S3Endpoint,
+            Vocabulary.S3Region,
+            Vocabulary.S3PathStyle,
+            Vocabulary.AzureEndpoint,
             LinkClient.Timeout
         );
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
         var source = SourceOptions.Read(run.Parsed, run.Parsed.GetRequiredValue(Urls));
-        (source.Endpoint, source.Region) = (run.Parsed.GetValue(Endpoint) ?? "", run.Parsed.GetValue(Region) ?? "");
-        source.PathStyle = run.Has(PathStyle);
+        if (run.Parsed.IsSpecified(Vocabulary.S3Endpoint) && run.Parsed.IsSpecified(Vocabulary.AzureEndpoint))
+            throw new ConfigurationException("--s3-endpoint and --azure-endpoint are mutually exclusive");
+        source.Endpoint = run.Parsed.GetValue(Vocabulary.S3Endpoint)
+            ?? run.Parsed.GetValue(Vocabulary.AzureEndpoint)
+            ?? "";
+        source.Region = run.Parsed.GetValue(Vocabulary.S3Region) ?? "";
+        source.PathStyle = run.Has(Vocabulary.S3PathStyle);
         var status = await WaitForContactAsync(run, await run.Link.FollowAsync(source));
         if (StandbyInvocation.RequireLink(status).Progress.Problem is { } problem)
             throw new ConfigurationException(

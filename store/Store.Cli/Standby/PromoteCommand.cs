@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Store.Cli.Links;
+using Store.Cli.Options;
 using Store.Protocol;
 using Store.Protocol.Replication;
 
@@ -17,16 +18,24 @@ static class PromoteCommand
         accept writes. On a cluster that is already the primary, the command changes nothing.
         """;
 
-    static readonly Option<bool> Force = new("--force") { Description = "Fail over if a switchover is not possible." };
+    static readonly Option<bool> Force = new("--force")
+    {
+        Description = "Fail over if a switchover is not possible. Prompts for confirmation.",
+    };
 
     public static Command Create() =>
-        new Command("promote", Description).WithStandbyAction(RunAsync, Force, LinkClient.Timeout);
+        new Command("promote", Description).WithStandbyAction(RunAsync, Force, Vocabulary.Yes, LinkClient.Timeout);
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
         var status = await run.Link.StatusAsync();
         if (status.Role == ClusterRole.Primary)
             return run.Report(status, ["This cluster is already the primary.", .. Outcome(status.Epochs)]);
+        if (run.Has(Force) && !run.Confirm("A failover loses the writes that were not replicated. Continue?"))
+        {
+            await run.Out.WriteLineAsync("Nothing was changed.");
+            return 1;
+        }
         status = await run.Link.WaitAsync(
             await run.Link.PromoteAsync(run.Has(Force)),
             link => link.Link.Intent != LinkIntent.SwitchOver,

@@ -63,7 +63,7 @@ static class RejoinCommand
             await run.Out.WriteLineAsync(await DescribeLostWritesAsync(run));
         else if (IsBlocked(status))
             await run.Out.WriteLineAsync($"Problem: {LinkFormat.Problem(status.Cluster.Progress.Problem)}");
-        return run.Has(Vocabulary.Yes) || run.Confirm("Discard this cluster's data?");
+        return run.Confirm("Discard this cluster's data?");
     }
 
     static async Task<string> DescribeLostWritesAsync(StandbyInvocation run)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Store.Cli.Links;
+using Store.Cli.Options;
 using Store.Protocol;
 using Store.Protocol.Replication;
 
@@ -13,7 +14,7 @@ static class MoveOptions
 
         For example:
           store tenant move shop --from https://old:2379 --credentials-dir old
-          store tenant move shop --switch
+          store tenant move shop --promote
 
         Run the command on the target. It copies the tenant and follows its changes, while the source keeps serving.
         The switchover fences the tenant at the source and activates it here. Until then, the move can be canceled.
@@ -24,14 +25,13 @@ static class MoveOptions
             "--dry-run",
             "Check the source and the quota, and change nothing."
         ),
-        Switch = Flag("--switch", "Switch over as soon as the copy has caught up."),
+        Promote = Vocabulary.Promote("Switch over as soon as the copy has caught up."),
         Cancel = Flag("--cancel", "Cancel the move, and discard the copy."),
         Force = Flag("--force", "With --cancel, do not lift the fence at the source. Use it if the source is lost.");
 
     static readonly Option<bool> FromEtcd = Flag("--from-etcd", "The source is an etcd cluster. Import all its keys.");
 
-    static readonly Option<string> From =
-            new("--from") { HelpName = "URLS", Description = "Comma-separated client URLs of the source." },
+    static readonly Option<string> From = Vocabulary.From("Comma-separated client URLs of the source."),
         FromTenant =
             new("--from-tenant")
             {
@@ -40,7 +40,7 @@ static class MoveOptions
             };
 
     public static IReadOnlyList<Option> All { get; } =
-    [From, FromTenant, FromEtcd, SourceOptions.Credentials, DryRun, Switch, Cancel, Force, LinkClient.Timeout];
+    [From, FromTenant, FromEtcd, SourceOptions.Credentials, DryRun, Promote, Cancel, Force, LinkClient.Timeout];
 
     /// <summary>Checks the combination of options. Returns <c>null</c> if they refer to an existing move.</summary>
     public static Source? ReadSource(TenantInvocation run)
@@ -48,7 +48,7 @@ static class MoveOptions
         bool IsSet(Option option) =>
             option is Option<bool> flag ? run.Has(flag) : run.Parsed.GetResult(option) is { Implicit: false };
 
-        (Option, Option)[] conflicts = [(Cancel, From), (Cancel, Switch), (FromEtcd, FromTenant)],
+        (Option, Option)[] conflicts = [(Cancel, From), (Cancel, Promote), (FromEtcd, FromTenant)],
             needs =
             [(Force, Cancel), (FromTenant, From), (FromEtcd, From), (SourceOptions.Credentials, From), (DryRun, From)];
         foreach (var (option, other) in conflicts)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
+using Store.Cli.Options;
 using Store.Cli.Output;
 using Store.Client;
 using Store.Protocol;
@@ -33,7 +34,10 @@ static class TenantImportCommand
     };
 
     static readonly Option<bool> Replace =
-            new("--replace") { Description = "Delete the tenant's existing keys and leases first." },
+            new("--replace")
+            {
+                Description = "Delete the tenant's existing keys and leases first. Prompts for confirmation.",
+            },
         SkipHashCheck =
             new("--skip-hash-check")
             {
@@ -44,7 +48,8 @@ static class TenantImportCommand
         new Command("import", Description) { TenantCommands.Name, Snapshot }.WithTenantAction(
             RunAsync,
             Replace,
-            SkipHashCheck
+            SkipHashCheck,
+            Vocabulary.Yes
         );
 
     static async Task<int> RunAsync(TenantInvocation run)
@@ -53,9 +58,10 @@ static class TenantImportCommand
         using var archive = SnapshotArchive.Open(path, run.Has(SkipHashCheck) ? HashCheck.Skipped : HashCheck.Required);
         var existing = await run.FindAsync();
         await run.RejectIfMovingAsync(existing);
-        if (existing is { Keys: > 0, State: TenantState.Active } && !run.Has(Replace))
+        var hasKeys = existing is { Keys: > 0, State: TenantState.Active };
+        if (hasKeys && !run.Has(Replace))
             throw new ConfigurationException(
-                $"tenant {TenantFormat.Name(existing)} is not empty (keys: {existing.Keys}); add {Replace.Name} to"
+                $"tenant {TenantFormat.Name(existing!)} is not empty (keys: {existing!.Keys}); add {Replace.Name} to"
                     + $" delete its keys and leases first"
             );
         var content = Read(archive, path, existing);
@@ -63,6 +69,11 @@ static class TenantImportCommand
         start.Replace = run.Has(Replace);
         var upload = new TenantUpload(run, start, content);
         await (existing is null ? CreateAsync(run, upload) : upload.CheckAsync());
+        if (hasKeys && !run.Confirm($"Delete the existing keys of tenant {TenantFormat.Name(existing!)}?"))
+        {
+            await run.Out.WriteLineAsync("Nothing was changed.");
+            return 1;
+        }
         try
         {
             await ReportAsync(run, await upload.RunAsync(), content, isNew: existing is null);

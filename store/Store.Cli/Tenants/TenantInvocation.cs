@@ -66,7 +66,7 @@ sealed record TenantInvocation(ParseResult Parsed, MemberConnection Connection) 
             );
         if (await FindMoveAsync(tenant) is not null)
             throw new ConfigurationException(
-                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --switch or"
+                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --promote or"
                     + $" --cancel"
             );
     }

@@ -46,7 +46,7 @@ sealed class TenantMoveCommand(TenantInvocation run)
 
     async Task<int> ContinueAsync(ReplicationStatus status)
     {
-        if (run.Has(MoveOptions.Switch))
+        if (run.Has(MoveOptions.Promote))
             status = await links.PromoteAsync(force: false);
         var isSwitching = links.LinkIn(status)?.Link.Intent == LinkIntent.SwitchOver;
         status = await links.WaitAsync(
@@ -69,7 +69,8 @@ sealed class TenantMoveCommand(TenantInvocation run)
             var link => run.Report(
                 status,
                 $"Tenant {Name} has been copied and follows {LinkFormat.Source(link.Link.Source)} (lag:"
-                    + $" {LinkFormat.Lag(link)}).{Environment.NewLine}To switch over: store tenant move {Name} --switch"
+                    + $" {LinkFormat.Lag(link)}).{Environment.NewLine}"
+                    + $"To switch over: store tenant move {Name} --promote"
             ),
         };
     }

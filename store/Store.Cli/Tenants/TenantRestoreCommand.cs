@@ -14,7 +14,7 @@ static class TenantRestoreCommand
         Restore a tenant to a point in time, while the other tenants keep running.
 
         For example:
-          store tenant restore shop --to 10m
+          store tenant restore shop --at 10m
 
         The command prints the plan and prompts for confirmation. The tenant is unavailable during the restore, which
         continues if the command is interrupted. Keys that were created later are deleted.
@@ -25,18 +25,14 @@ static class TenantRestoreCommand
     /// <summary>The member may have to read a backup twice before it responds.</summary>
     static readonly TimeSpan PlanTimeout = TimeSpan.FromMinutes(25);
 
-    static readonly Option<string> To = Vocabulary.CreatePointInTimeOption(
-        "--to",
-        "--at",
-        "Point in time to restore to. Required."
-    );
+    static readonly Option<string> At = Vocabulary.At("Point in time to restore to. Required.");
 
     static readonly Option<bool> DryRun = new("--dry-run") { Description = "Print the plan and exit without writing." };
 
     public static Command Create() =>
         new Command("restore", Description) { TenantCommands.Name }.WithTenantAction(
             RunAsync,
-            To,
+            At,
             DryRun,
             Vocabulary.Yes
         );
@@ -46,7 +42,7 @@ static class TenantRestoreCommand
         var request = new TenantRestoreRequest
         {
             Name = run.Name,
-            To = run.GetRequiredPointInTime(To),
+            To = run.GetRequiredPointInTime(At),
             Token = Guid.NewGuid().ToString(),
             DryRun = run.Has(DryRun) || !run.Has(Vocabulary.Yes),
         };
@@ -127,7 +123,7 @@ static class TenantRestoreCommand
         else
             await run.Out.WriteLineAsync(
                 $"Restored at revision {ended.EndRevision}. To undo: store tenant restore {TenantFormat.Name(tenant)}"
-                    + $" --to {ended.StartRevision}"
+                    + $" --at {ended.StartRevision}"
             );
         return 0;
     }

@@ -27,10 +27,7 @@ static class TenantUnfenceCommand
             return run.Report(response, $"Tenant {name} is not fenced.");
         if (state != TenantState.Moved)
             throw new ConfigurationException($"tenant {name} has not moved to another cluster; its state is {state}");
-        if (
-            !run.Has(Vocabulary.Yes)
-            && !run.Confirm($"Another cluster may be serving tenant {name}. Serve it in this cluster again?")
-        )
+        if (!run.Confirm($"Another cluster may be serving tenant {name}. Serve it in this cluster again?"))
         {
             await run.Out.WriteLineAsync("Nothing was changed.");
             return 1;

@@ -28,7 +28,11 @@ sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
             try
             {
                 return await member.InvokeAsync(
-                    (channel, headers) => call(channel, new(headers, DateTime.UtcNow + timeout, cancellationToken)),
+                    (channel, headers) =>
+                    {
+                        DateTime? deadline = timeout is { } limit ? member.Deadline(limit) : null;
+                        return call(channel, new CallOptions(headers, deadline, cancellationToken));
+                    },
                     cancellationToken
                 );
             }

@@ -3,19 +3,14 @@ using Store.Agent;
 using Store.Agent.Targets;
 using Store.Protocol;
 using static Store.Cli.Options.CommandOptions;
+using static Store.Cli.Options.Vocabulary;
 
 namespace Store.Commands;
 
 /// <summary>Defines the options for accessing a backup target in S3 or Azure Blob Storage.</summary>
 static class ObjectStoreOptions
 {
-    static readonly Option<string> S3Endpoint = Value(
-            "--s3-endpoint",
-            "URL",
-            "Endpoint of an S3-compatible server. Defaults to AWS."
-        ),
-        S3Region = Value("--s3-region", "NAME", "Region of the S3 bucket."),
-        S3Credentials = Value(
+    static readonly Option<string> S3Credentials = Value(
             "--s3-credentials-dir",
             "DIR",
             "Directory that contains the files access-key-id, secret-access-key and optionally session-token. Defaults"
@@ -33,11 +28,6 @@ static class ObjectStoreOptions
             "NAME",
             "Azure storage account name. Required unless the credentials include it."
         ),
-        AzureEndpoint = Value(
-            "--azure-endpoint",
-            "URL",
-            "Azure Blob Storage endpoint. Defaults to `https://NAME.blob.core.windows.net`."
-        ),
         AzureCredentials = Value(
             "--azure-credentials-dir",
             "DIR",
@@ -45,11 +35,6 @@ static class ObjectStoreOptions
                 + " account-name. Defaults to the environment variables AZURE_STORAGE_CONNECTION_STRING,"
                 + " AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN and AZURE_STORAGE_ACCOUNT."
         );
-
-    static readonly Option<bool> S3PathStyle = Switch(
-        "--s3-path-style",
-        "Use path-style bucket addressing, which most S3-compatible servers require."
-    );
 
     static readonly Option[] S3Options =
         [S3Endpoint, S3Region, S3PathStyle, S3Credentials, S3CAFile, S3Encryption, S3EncryptionKey],

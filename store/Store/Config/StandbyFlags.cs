@@ -22,9 +22,14 @@ static class StandbyFlags
             "Directory with the credentials for --standby-of: ca.crt, tls.crt, tls.key, username and password, or those"
                 + " of the backup location. (StoreCluster only)"
         ),
-        Text("standby-storage-endpoint", "", "URL of the object store of a backup location. (StoreCluster only)"),
+        Text(
+            "standby-s3-endpoint",
+            "",
+            "Endpoint of the S3-compatible server of a backup location. (StoreCluster only)"
+        ),
         Text("standby-s3-region", "", "Region of the S3 bucket of a backup location. (StoreCluster only)"),
         Boolean("standby-s3-path-style", "false", "Use path-style URLs for a backup location. (StoreCluster only)"),
+        Text("standby-azure-endpoint", "", "Azure Blob Storage endpoint of a backup location. (StoreCluster only)"),
     ];
 
     /// <summary>Returns the source, or <c>null</c> if the member was not started as a standby.</summary>
@@ -32,10 +37,16 @@ static class StandbyFlags
     {
         if (flags["standby-of"].Text is not { Length: > 0 } urls)
             return null;
+        var s3 = flags["standby-s3-endpoint"].Text;
+        var azure = flags["standby-azure-endpoint"].Text;
+        if (s3.Length > 0 && azure.Length > 0)
+            throw new ConfigurationException(
+                "--standby-s3-endpoint and --standby-azure-endpoint are mutually exclusive"
+            );
         var source = new Source
         {
             Urls = { urls.Split(',', StringSplitOptions.TrimEntries) },
-            Endpoint = flags["standby-storage-endpoint"].Text,
+            Endpoint = s3.Length > 0 ? s3 : azure,
             Region = flags["standby-s3-region"].Text,
             PathStyle = flags["standby-s3-path-style"].Boolean,
         };

@@ -81,7 +81,7 @@ sealed class Backups(MemberProcess member, CancellationToken stop)
         string[] flags =
         [
             "agent",
-            $"--endpoint={member.ClientUrl}",
+            $"--endpoints={member.ClientUrl}",
             $"--location={Directory.CreateDirectory($"{directory}/backups").FullName}",
             $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
             $"--listen-metrics-urls=http://127.0.0.1:{port}",

@@ -85,7 +85,7 @@ sealed class Host : IAsyncDisposable
     ProcessStartInfo AgentProgram() =>
         Program([
             "agent",
-            $"--endpoint={ClientUrl}",
+            $"--endpoints={ClientUrl}",
             $"--location={cluster.BackupLocation}",
             $"--scratch-dir={Path.Combine(DirectoryPath, "scratch")}",
             $"--cacert={cluster.Certificates.ClientFiles.CA}",

@@ -44,7 +44,7 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
         var gaps = PossibleGaps(writes);
         var revisions = writes.Select(write => write.Revision).Where(revision => IsBackedUp(revision, revision));
         foreach (var revision in random.Shuffled(revisions).Take(2).Append(last))
-            await RestoreAsync($"--to-revision={revision}", revision, revision);
+            await RestoreAsync($"--at={revision}", revision, revision);
         if (cluster.Options.HasFaultyClock)
             return;
 
@@ -55,7 +55,7 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
         foreach (var (oldest, target) in random.Shuffled(periods).Take(1))
         {
             var time = (History.Started + target.End).UtcDateTime;
-            await RestoreAsync($"--to-time={time:O}", oldest.Revision, NewestAt(target.End, writes));
+            await RestoreAsync($"--at={time:O}", oldest.Revision, NewestAt(target.End, writes));
         }
 
         bool IsBackedUp(long from, long to) => gaps.TrueForAll(gap => to <= gap.After || from > gap.Through);
@@ -97,7 +97,7 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
             cluster.Options.Program,
             "snapshot",
             "restore",
-            $"--from={cluster.BackupLocation}",
+            $"--location={cluster.BackupLocation}",
             target,
             "--bump-revision=0",
             $"--name={member.Name}",

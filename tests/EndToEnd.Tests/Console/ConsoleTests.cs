@@ -86,7 +86,7 @@ public sealed class ConsoleTests
             string[] arguments =
             [
                 "agent",
-                $"--endpoint={endpoint}",
+                $"--endpoints={endpoint}",
                 "--user=root",
                 $"--password-file={password}",
                 $"--location={directory.CreateSubdirectory("backups").FullName}",

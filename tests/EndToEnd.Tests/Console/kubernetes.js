@@ -16,7 +16,7 @@ run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
   await page.goto(`${store}/console/`);
   await restore();
   await page.waitForSelector('dialog .command');
-  assert.match(await text(), /store restore \S+ --namespace market --to \d+ --only-deleted/);
+  assert.match(await text(), /store restore \S+ --namespace market --at \d+ --only-deleted/);
 
   await page.goto(link);
   await shows(TITLE);

@@ -199,7 +199,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
     for (const row of rows) await click(row);
     await page.waitForSelector('.diff .removed ::-p-text(info)');
     await click('Restore the previous version');
-    await shows(`store restore /registry/configmaps/edited/settings --to ${creation.revision}`);
+    await shows(`store restore /registry/configmaps/edited/settings --at ${creation.revision}`);
     await click('Close');
   }
 
@@ -223,7 +223,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await go('restore//registry/configmaps/');
   await since(deletion.revision - 1);
   await click('Restore object');
-  await shows(`store restore '/registry/configmaps/shop/$(id) it'\\''s' --to ${deletion.revision - 1}`);
+  await shows(`store restore '/registry/configmaps/shop/$(id) it'\\''s' --at ${deletion.revision - 1}`);
   await click('Copy');
   await shows('Copied');
   await audit('command');

@@ -76,7 +76,7 @@ public sealed class SalvageCommandTests
     /// </summary>
     static JsonNode Salvage(MemberProcess member, string original)
     {
-        var command = $"{member.Program} salvage --data-dir {original} --output-dir {member.DataDirectory} -w json";
+        var command = $"{member.Program} salvage --data-dir {original} --output-dir {member.DataDirectory} -o json";
         var result = Environment.IsPrivilegedProcess
             ? Shell.Run("unshare", "--mount", "sh", "-c", $"mount --bind -o ro {original} {original} && {command}")
             : Shell.Run("sh", "-c", command);

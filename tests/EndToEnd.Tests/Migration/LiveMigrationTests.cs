@@ -73,7 +73,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
             store[0],
             etcd.Token,
             $"--initial-advertise-peer-urls={etcd[0].PeerUrl}",
-            "--switch"
+            "--promote"
         );
         Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         store[0].Start();
@@ -135,7 +135,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         }
         await PutAsync(etcd[0], "key", "value");
 
-        await using (var again = new MigrateProcess(etcd[0], store[0], store.Token, "--switch"))
+        await using (var again = new MigrateProcess(etcd[0], store[0], store.Token, "--promote"))
             Assert.True(await again.WaitForExitAsync() == 0, again.Output);
         var rejected = await Assert.ThrowsAsync<RpcException>(() => PutAsync(etcd[0], "key", "late"));
         Assert.Equal("etcdserver: corrupt cluster", rejected.Status.Detail);
@@ -170,7 +170,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
             cancellationToken: Token
         );
         await using var store = LoopbackCluster.Create(Product.Store, 1);
-        await using var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--switch");
+        await using var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--promote");
         Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
     }
 
@@ -219,7 +219,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token, null, wal);
         await PutAsync(etcd[0], "key", "value");
         await using var store = LoopbackCluster.Create(Product.Store, 1);
-        await using (var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--switch", wal))
+        await using (var migration = new MigrateProcess(etcd[0], store[0], store.Token, "--promote", wal))
             Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
         await etcd[0].StopAsync();
 

@@ -5,7 +5,7 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Tests <c>store migrate --switch-file</c>, which is how the operator runs a migration in a pod. The command runs
+/// Tests <c>store migrate --promote-file</c>, which is how the operator runs a migration in a pod. The command runs
 /// unattended, so it reports each failure and retries.
 /// </summary>
 public sealed class UnattendedMigrationTests : IDisposable
@@ -43,7 +43,7 @@ public sealed class UnattendedMigrationTests : IDisposable
         await WaitForStatusAsync("reason", "");
 
         var before = await administrator.DumpAsync(await administrator.AuthenticateAsync("root", "r"));
-        Assert.Contains("--switch-file cannot be read", migration.Output, StringComparison.Ordinal);
+        Assert.Contains("--promote-file cannot be read", migration.Output, StringComparison.Ordinal);
         Directory.Delete(SwitchFile);
         await File.WriteAllTextAsync(SwitchFile, "true", Token);
         Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
@@ -91,7 +91,7 @@ public sealed class UnattendedMigrationTests : IDisposable
             },
             $"--from=http://127.0.0.1:{Ports.Allocate()},{etcd[0].ClientUrl}",
             $"--credentials-dir={directory}",
-            $"--switch-file={SwitchFile}",
+            $"--promote-file={SwitchFile}",
             $"--listen-status-urls=http://{status.Authority}"
         );
 

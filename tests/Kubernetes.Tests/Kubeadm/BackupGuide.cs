@@ -39,12 +39,12 @@ sealed partial class BackupGuide(KubeadmHost[] hosts)
 
     public async Task RestoreAsync(string time)
     {
-        var point = $"--to-time {time}";
+        var point = $"--at {time}";
         foreach (var host in hosts)
         {
             var output = await host.RunAsync($"{Variables(host)} POINT='{point}'\n{Block("snapshot restore")}");
             if (hosts.Length > 1)
-                point = output[output.LastIndexOf("--to-revision", StringComparison.Ordinal)..];
+                point = output[output.LastIndexOf("--at", StringComparison.Ordinal)..];
         }
         await SwapDataAsync();
     }

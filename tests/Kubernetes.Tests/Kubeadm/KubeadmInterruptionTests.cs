@@ -53,7 +53,7 @@ public sealed class KubeadmInterruptionTests(ITestOutputHelper output)
             )
                 await cluster.KillAtAsync(cluster.Migrate, cluster.First, "the new member to serve");
 
-            await cluster.RunAsync($"{MigratingCluster.Rollback} --discard-writes");
+            await cluster.RunAsync($"{MigratingCluster.Rollback} --discard-writes --yes");
 
             await cluster.VerifyAsync(MigratingCluster.Etcd);
             await cluster.First.RunAsync("test -d /var/lib/etcd/previous-storecluster-*/member");

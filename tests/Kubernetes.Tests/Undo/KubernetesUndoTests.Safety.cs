@@ -39,10 +39,10 @@ public sealed partial class KubernetesUndoTests
                 + " kubectl -n batch delete jobs,pods,services,quota,networkpolicies,configmaps --all"
         );
 
-        var stopped = await RestoreAsync($"-n batch --to {before} --yes --as maps", exitCode: 1);
+        var stopped = await RestoreAsync($"-n batch --at {before} --yes --as maps", exitCode: 1);
         Assert.Equal(["create", "failed"], stopped["configmaps/batch/driver"]);
         Assert.Empty(await cluster.RunAsync("kubectl -n batch get configmap driver --ignore-not-found"));
-        var statuses = await RestoreAsync($"-n batch --to {before} --yes", exitCode: 1);
+        var statuses = await RestoreAsync($"-n batch --at {before} --yes", exitCode: 1);
         Assert.Equal(["create", "restored"], statuses["services/specs/batch/a"]);
         Assert.Equal(["create", "failed"], statuses["services/specs/batch/b"]);
         Assert.Equal(["create", "restored"], statuses["networkpolicies/batch/deny"]);
@@ -80,7 +80,7 @@ public sealed partial class KubernetesUndoTests
         };
         await store.TxnAsync(interrupted, cancellationToken: Cancellation);
 
-        var statuses = await RestoreAsync($"-n torn --resource secrets --to {old.ModRevision} --yes");
+        var statuses = await RestoreAsync($"-n torn --resource secrets --at {old.ModRevision} --yes");
 
         Assert.Equal(["replace", "restored"], statuses["secrets/torn/a"]);
         Assert.Empty((await store.RangeAsync(new() { Key = record }, cancellationToken: Cancellation)).Kvs);

@@ -126,10 +126,10 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
         await EtcdctlAsync("del", "--prefix", $"{UndoCluster.Prefix}den.example/offers/den/");
         await cluster.RunAsync("kubectl -n den delete rolebindings --all");
 
-        var plan = await cluster.RunAsync($"store restore --namespace den --to {before} --dry-run");
+        var plan = await cluster.RunAsync($"store restore --namespace den --at {before} --dry-run");
         Assert.DoesNotContain('\e', plan);
         Assert.Contains("ClusterRole view", plan, StringComparison.Ordinal);
-        var statuses = await RestoreAsync($"--namespace den --to {before} --yes", exitCode: 1);
+        var statuses = await RestoreAsync($"--namespace den --at {before} --yes", exitCode: 1);
         Assert.All(forged.Keys, name => Assert.Equal(["unrestorable"], statuses[$"roles/den/{name}"]));
         Assert.Equal(["create", "restored"], statuses["rolebindings/den/\e[2J?a#b"]);
         var offer = await cluster.RunAsync(
@@ -155,10 +155,10 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
         var before = await cluster.RevisionAsync();
         await cluster.RunAsync("kubectl -n half delete configmap/prices serviceaccount/robot");
 
-        var first = await RestoreAsync($"-n half --to {before} --yes --as creator", exitCode: 1);
+        var first = await RestoreAsync($"-n half --at {before} --yes --as creator", exitCode: 1);
         Assert.Equal(["create", "failed"], first["configmaps/half/prices"]);
         Assert.Equal(["create", "failed"], first["serviceaccounts/half/robot"]);
-        var second = await RestoreAsync($"-n half --to {before} --yes");
+        var second = await RestoreAsync($"-n half --at {before} --yes");
         Assert.Equal(["finish", "restored"], second["configmaps/half/prices"]);
         Assert.Equal(["create", "restored"], second["serviceaccounts/half/robot"]);
         await cluster.RunAsync("kubectl -n half apply --server-side -f -", ConfigMap("prices", 2));
@@ -179,12 +179,12 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
         await cluster.RunAsync("""kubectl -n edit patch configmap a b -p '{"data":{"apple":"2","pear":"2"}}'""");
         await cluster.RunAsync("""kubectl -n edit patch secret c -p '{"stringData":{"apple":"2"}}'""");
 
-        var byKey = $"store restore {UndoCluster.Prefix}configmaps/edit/a --to {before}";
+        var byKey = $"store restore {UndoCluster.Prefix}configmaps/edit/a --at {before}";
         Assert.Equal(1, (await cluster.TryAsync(byKey, "n\n")).ExitCode);
-        await RestoreAsync($"-n edit --to {before} --only-deleted --yes");
+        await RestoreAsync($"-n edit --at {before} --only-deleted --yes");
         Assert.Equal("2 2 Mg==", (await cluster.RunAsync(Prices)).Trim());
         await cluster.RunAsync(byKey, "y\n");
-        await RestoreAsync($"-n edit --resource secret/c --to {before} --yes");
+        await RestoreAsync($"-n edit --resource secret/c --at {before} --yes");
         Assert.Equal("1 2 MQ==", (await cluster.RunAsync(Prices)).Trim());
         Assert.Null((await cluster.GetAsync("-n edit configmap a"))["data"]!["pear"]);
         await cluster.RunAsync(Apply, ConfigMap("a", 3));
@@ -229,7 +229,7 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
         var original = await cluster.RunAsync(Content, UndoManifests.StoredInOtherVersions);
         var before = await cluster.RevisionAsync();
         await cluster.RunAsync("kubectl delete -f -", UndoManifests.StoredInOtherVersions);
-        await RestoreAsync($"{UndoCluster.Prefix} --to {before} --only-deleted --yes");
+        await RestoreAsync($"{UndoCluster.Prefix} --at {before} --only-deleted --yes");
         Assert.Equal(original, await cluster.RunAsync(Content, UndoManifests.StoredInOtherVersions));
         // The schema has every field of every object in the cluster.
         Assert.DoesNotMatch(
@@ -347,7 +347,7 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
             Path.Combine(store.DirectoryPath, "scratch")
         );
         Directory.CreateDirectory(location);
-        var agent = $"exec {Binaries.Store} agent --endpoint {store[0].ClientUrl} --location {location}";
+        var agent = $"exec {Binaries.Store} agent --endpoints {store[0].ClientUrl} --location {location}";
         return Shell.Start(
             new ProcessStartInfo(
                 "bash",

@@ -223,9 +223,9 @@ public sealed class InPlaceRestoreTests
             )
         );
         var arguments = set.Spec.Template.Spec.InitContainers[0].Args;
-        Assert.Contains("--from=s3://backups", arguments);
-        Assert.Contains("--backup-cluster=000000000000cafe", arguments);
-        Assert.Contains("--to-revision=70", arguments);
+        Assert.Contains("--location=s3://backups", arguments);
+        Assert.Contains("--backup-set=000000000000cafe", arguments);
+        Assert.Contains("--at=70", arguments);
         Assert.Contains("--above-revision=90", arguments);
         Assert.Contains("--initial-cluster-token=uid-9", arguments);
     }

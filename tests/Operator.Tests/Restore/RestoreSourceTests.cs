@@ -141,9 +141,9 @@ public sealed class RestoreSourceTests
             .RestoreBackup(null);
         var seed = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(later.Plan().Step).Object);
         var restore = Assert.Single(seed.Spec.Template.Spec.InitContainers).Args;
-        Assert.Contains("--from=s3://backups", restore);
-        Assert.Contains("--to-revision=88", restore);
-        Assert.Contains("--backup-cluster=000000000000beef", restore);
+        Assert.Contains("--location=s3://backups", restore);
+        Assert.Contains("--at=88", restore);
+        Assert.Contains("--backup-set=000000000000beef", restore);
         Assert.Contains("--encryption-key-file=/etc/store/restore/key/key", restore);
         Assert.Contains(seed.Spec.Template.Spec.Volumes, volume => volume.Secret?.SecretName == "s3");
     }

@@ -19,7 +19,7 @@ public sealed class RestoreTests
     {
         var restore = Assert.Single(Pod(BootstrapMode.Seed(Seed, World.Namespace)).InitContainers);
         Assert.Equal(["/app/store", "snapshot", "restore"], restore.Command);
-        Assert.Contains("--from=s3://backups", restore.Args);
+        Assert.Contains("--location=s3://backups", restore.Args);
         Assert.Contains("--initial-cluster-token=token", restore.Args);
         Assert.Contains("--data-dir=/data/orders-1", restore.Args);
         Assert.Contains("--once", restore.Args);
@@ -45,15 +45,15 @@ public sealed class RestoreTests
     }
 
     [Theory]
-    [InlineData("--to-time=2026-11-27T20:34:00Z")]
-    [InlineData("--to-revision=7")]
-    [InlineData("--backup-cluster=000000000000cafe")]
+    [InlineData("--at=2026-11-27T20:34:00Z")]
+    [InlineData("--at=7")]
+    [InlineData("--backup-set=000000000000cafe")]
     public void The_restore_source_is_passed_to_the_restore_container_as_flags(string argument)
     {
         var restore = argument[2..].Split('=') switch
         {
-            ["to-time", var time] => From() with { Time = time },
-            ["to-revision", var revision] => From() with { Revision = long.Parse(revision) },
+            ["at", var text] when long.TryParse(text, out var revision) => From() with { Revision = revision },
+            ["at", var time] => From() with { Time = time },
             _ => From() with { BackupSetId = "cafe" },
         };
         Assert.Contains(
@@ -145,11 +145,11 @@ public sealed class RestoreTests
         var status = Report(
             new V1ContainerState { Waiting = new V1ContainerStateWaiting { Reason = "CrashLoopBackOff" } },
             "store: s3://backups: object x is corrupt; the latest intact state is from 2026-11-23T04:00:00Z; restore it"
-                + " with --to-revision 80\n"
+                + " with --at 80\n"
         );
         var restored = Of(status, "Ready");
         Assert.Equal(("False", "RestoreFailed"), (restored.Status, restored.Reason));
-        Assert.Contains("restore it with --to-revision 80", restored.Message, StringComparison.Ordinal);
+        Assert.Contains("restore it with --at 80", restored.Message, StringComparison.Ordinal);
         Assert.Contains("delete this StoreCluster", restored.Message, StringComparison.Ordinal);
     }
 

@@ -433,9 +433,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return true;
         var parsedFlags = FlagsOf(restore);
         // A snapshot is passed as the first positional argument.
-        parsedFlags.TryAdd("from", (string)restore["args"]![0]!);
+        parsedFlags.TryAdd("location", (string)restore["args"]![0]!);
         flags = parsedFlags;
-        sandbox.RestoreMessage = store.Backups.Restore(flags["from"]);
+        sandbox.RestoreMessage = store.Backups.Restore(flags["location"]);
         if (sandbox.RestoreMessage.Length == 0)
             return true;
         sandbox.StartAt = JitteredTimeAfter(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));

@@ -261,7 +261,7 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
             Violations.Add($"a second cluster was bootstrapped with the token {token}");
         var group = new StoreGroup(token, Hash(token), time)
         {
-            RestoredFrom = restore?["from"],
+            RestoredFrom = restore?["location"],
             RevisionBump = RevisionBumpOf(restore),
         };
         if (

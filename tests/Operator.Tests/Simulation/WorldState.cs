@@ -176,7 +176,7 @@ static class WorldState
                 new[]
                 {
                     (Text: group.Token, Name: "TOKEN"),
-                    (Text: $"--backup-cluster={group.Id:x16}", Name: "--backup-cluster=ID"),
+                    (Text: $"--backup-set={group.Id:x16}", Name: "--backup-set=ID"),
                 }
             )
             .ToList();

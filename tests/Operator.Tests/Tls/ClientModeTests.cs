@@ -165,7 +165,7 @@ public sealed class ClientModeTests : IDisposable
     /// </summary>
     void RequireServedUrls(StoreProcess process)
     {
-        string[] urls = [process.Flags["advertise-client-urls"], process.Agent!["endpoint"], Status.Endpoints![0]];
+        string[] urls = [process.Flags["advertise-client-urls"], process.Agent!["endpoints"], Status.Endpoints![0]];
         Assert.All(urls, url =>
             Assert.True(process.Listens(url.Split(':')[0]), $"{process.Name} does not serve {url}")
         );

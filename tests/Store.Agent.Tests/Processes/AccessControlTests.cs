@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Store.Agent.Monitoring;
 using Store.Agent.Startup;
+using Store.Client;
 using Xunit;
 
 namespace Store.Agent.Tests;
@@ -15,6 +16,8 @@ namespace Store.Agent.Tests;
 [Tier2]
 public sealed class AccessControlTests : IDisposable
 {
+    static readonly MemberOptions Anonymous = new(new Uri("http://127.0.0.1:2379"));
+
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-control-");
     readonly ClusterCertificates certificates = new();
 
@@ -89,8 +92,18 @@ public sealed class AccessControlTests : IDisposable
             http.Request.Headers.Authorization = $"HMAC {Convert.ToHexStringLower(proof)}";
         }
 
-        await FullBackupEndpoint.HandleAsync(http, new AgentState(), passwordFile: null, token: "token");
+        await FullBackupEndpoint.HandleAsync(http, new AgentState(), Anonymous, token: "token");
         Assert.Equal(code, http.Response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_password_from_the_command_line_also_protects_a_full_backup_request()
+    {
+        var http = new DefaultHttpContext();
+        http.Request.QueryString = new("?after=");
+        var member = Anonymous with { User = "agent", Password = "secret" };
+        await FullBackupEndpoint.HandleAsync(http, new AgentState(), member);
+        Assert.Equal(StatusCodes.Status401Unauthorized, http.Response.StatusCode);
     }
 
     public void Dispose()

@@ -29,7 +29,7 @@ public sealed class AgentOutageTests : IDisposable
         await BackUpAsync(member, await PutAsync(member, "after"), fullInterval);
 
         await using var restored = LoopbackCluster.Create(Product.Store, 1);
-        (await RestoreCommand.RunAsync(Location, restored, $"--to-time={time.UtcDateTime:O}")).Succeeded();
+        (await RestoreCommand.RunAsync(Location, restored, $"--at={time.UtcDateTime:O}")).Succeeded();
         restored[0].Start();
         await restored.WaitUntilReadyAsync(Token);
         var read = await new KV.KVClient(restored[0].Channel).RangeAsync(new() { Key = Key }, cancellationToken: Token);

@@ -76,7 +76,7 @@ public sealed class AgentTests : IDisposable
                 "key-7",
                 cancellationToken,
                 $"--encryption-key-file={keyFile}",
-                $"--to-revision={earlier}",
+                $"--at={earlier}",
                 "--bump-revision=0"
             )
         );
@@ -145,14 +145,14 @@ public sealed class AgentTests : IDisposable
                         "a",
                         cancellationToken,
                         $"--encryption-key-file={owner}",
-                        $"--to-revision={written[i]}"
+                        $"--at={written[i]}"
                     )
                 ).Value
             );
         var rejected = await RestoreAsync(
             LoopbackCluster.Create(Product.Store, 1),
             $"--encryption-key-file={agents}",
-            $"--to-revision={written[^1]}"
+            $"--at={written[^1]}"
         );
         Assert.Contains("no private key", rejected.Error, StringComparison.Ordinal);
     }

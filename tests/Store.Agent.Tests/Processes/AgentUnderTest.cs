@@ -20,7 +20,7 @@ sealed class AgentUnderTest : IAsyncDisposable
                 Binaries.Store,
                 [
                     "agent",
-                    $"--endpoint={endpoint}",
+                    $"--endpoints={endpoint}",
                     $"--location={location}",
                     $"--scratch-dir={scratch}",
                     $"--listen-metrics-urls={Url}",

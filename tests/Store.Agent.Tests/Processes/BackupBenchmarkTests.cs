@@ -198,7 +198,7 @@ public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
                 [
                     "snapshot",
                     "restore",
-                    "--from",
+                    "--location",
                     Location,
                     "--data-dir",
                     restored[0].DataDirectory,

@@ -70,9 +70,13 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
                 .*\?.*store history /c/'\.
                 $
                 """,
-                await RunAsync("diff", "/c/", "--from=4")
+                await RunAsync("diff", "/c/", "--since=4")
             );
-            Assert.Contains(": 1 new\n", await RunAsync("diff", "/c/", "--from=2", "--to=4"), StringComparison.Ordinal);
+            Assert.Contains(
+                ": 1 new\n",
+                await RunAsync("diff", "/c/", "--since=2", "--until=4"),
+                StringComparison.Ordinal
+            );
             Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4"));
 
             Assert.Matches(
@@ -83,13 +87,13 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
             Assert.Matches(
                 "^.*revision 4 .*\nChanges 1 \\(/c/.\\), deletes 2 \\(/c/., /c/.\\)\\.\n.*revision 10\\..*store revert"
                     + " 10\n$",
-                await RunAsync("restore", "/c/", "--to=4", "--delete-new", "--yes")
+                await RunAsync("restore", "/c/", "--at=4", "--delete-new", "--yes")
             );
             Assert.Equal("/c/a=one /c/b=two", await DumpAsync());
             await RunAsync("revert", "10", "--yes");
             Assert.Equal("/c/a=ONE /c/b=two /c/c=three /c/d=four", await DumpAsync());
         }
-        var rejected = await StoreAsync("diff", "/c/", "--from=4");
+        var rejected = await StoreAsync("diff", "/c/", "--since=4");
         Assert.Contains("no backup agent", rejected.Error, StringComparison.Ordinal);
         Assert.Equal("+ /c/d", (await RunAsync("history", "/c/"))[..6]);
     }
@@ -151,7 +155,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
         Assert.Matches(
             $"Restores 30 \\(.* and 27 more\\), skips 1 key .*lease\\.\n.*revisions {before + 2} to"
                 + $" {before + 3}\\..*each revision.*store revert {before + 3}\n$",
-            await RunAsync("restore", "/c/", $"--to={before}", "--yes")
+            await RunAsync("restore", "/c/", $"--at={before}", "--yes")
         );
         var found = await Keys.RangeAsync(
             new() { Key = Text("/c/"), RangeEnd = Text("/c0") },
@@ -209,8 +213,8 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
             {
                 ["show", "/c/b", "--at=4"],
                 ["history", "/c/b", "--since=2"],
-                ["diff", "/c/", "--from=4"],
-                ["restore", "/c/", "--to=4", "--yes"],
+                ["diff", "/c/", "--since=4"],
+                ["restore", "/c/", "--at=4", "--yes"],
                 ["revert", "6", "--yes"],
             }
         )
@@ -238,8 +242,8 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
         [
             ["show", "/c/b", "--at=4"],
             ["history", "/c/b", "--since=2"],
-            ["diff", "/c/", "--from=4"],
-            ["restore", "/c/", "--to=4", "--yes"],
+            ["diff", "/c/", "--since=4"],
+            ["restore", "/c/", "--at=4", "--yes"],
             ["revert", "6", "--yes"],
         ];
         foreach (var command in commands)

@@ -27,7 +27,7 @@ public sealed partial class DamagedRestoreTests : IDisposable
         var part = CorruptFirstPart(incrementals[^1]);
         var error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains($"{part} is damaged: checksum mismatch", error, StringComparison.Ordinal);
-        Assert.EndsWith($"--to-revision {incrementals[1].Revision}", error.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith($"--at {incrementals[1].Revision}", error.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal("second", await RestoreAsSuggestedAsync(error, cancellationToken));
     }
 
@@ -41,31 +41,27 @@ public sealed partial class DamagedRestoreTests : IDisposable
 
         var error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains($"{part} is damaged: checksum mismatch", error, StringComparison.Ordinal);
-        Assert.EndsWith($"--to-revision {older.Revision}", error.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith($"--at {older.Revision}", error.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal("old", await RestoreAsSuggestedAsync(error, cancellationToken));
 
         var time = DateTimeOffset
             .UtcNow.AddMinutes(1)
             .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-        var byTime = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--to-time", time)).Error;
-        Assert.EndsWith(
-            $"--to-revision {older.Revision} instead of --to-time",
-            byTime.TrimEnd(),
-            StringComparison.Ordinal
-        );
+        var byTime = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--at", time)).Error;
+        Assert.EndsWith($"--at {older.Revision}", byTime.TrimEnd(), StringComparison.Ordinal);
 
         // If the location also contains the backups of another cluster, the user must select a cluster.
         var (_, alsoDamaged) = await TwoFullBackupsAsync("older", "newer", cancellationToken);
         CorruptFirstPart(alsoDamaged);
         error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains("multiple clusters", error, StringComparison.Ordinal);
-        Assert.Matches("--backup-cluster.*backupSetID", error);
+        Assert.Matches("--backup-set.*backupSetID", error);
         Assert.Contains(alsoDamaged.Cluster, error, StringComparison.Ordinal);
         Assert.Contains(damaged.Cluster, error, StringComparison.Ordinal);
         error = (
-            await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--backup-cluster", alsoDamaged.Cluster)
+            await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--backup-set", alsoDamaged.Cluster)
         ).Error;
-        Assert.Contains($" --backup-cluster {alsoDamaged.Cluster}", error, StringComparison.Ordinal);
+        Assert.Contains($" --backup-set {alsoDamaged.Cluster}", error, StringComparison.Ordinal);
         Assert.Equal("older", await RestoreAsSuggestedAsync(error, cancellationToken));
     }
 

@@ -119,7 +119,7 @@ public abstract class ObjectServerAgentContract : IDisposable
                 [
                     "snapshot",
                     "restore",
-                    "--from",
+                    "--location",
                     server.LocationFlag,
                     .. server.Flags(endpoint),
                     "--data-dir",

@@ -18,11 +18,12 @@ public sealed partial class ReferenceTests
     {
         var page = new ReferencePage("Store reference", Command);
         page.Paragraph("This page lists the flags, commands and metrics of the `store` executable.");
-        var help = Shell.Run(Binaries.Store, "--help").Succeeded().Output.Split("\n\n", 2);
+        var help = Shell.Run(Binaries.Store, "--help").Succeeded().Output;
+        var flagsStart = help.IndexOf("Every flag can also be set", StringComparison.Ordinal);
         page.Heading("## Usage");
-        page.Help(help[0].Replace("Usage:\n", "", StringComparison.Ordinal));
+        page.Help(help[..flagsStart].Replace("Usage:\n", "", StringComparison.Ordinal));
         page.Heading("## Member flags");
-        page.Help(Unwrap(help[1]));
+        page.Help(Unwrap(help[flagsStart..]));
         page.Heading("## Commands");
         AddSubcommands(page, []);
         page.Heading("## Metrics");

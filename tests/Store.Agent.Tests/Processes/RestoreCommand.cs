@@ -11,7 +11,7 @@ static class RestoreCommand
             [
                 "snapshot",
                 "restore",
-                "--from",
+                "--location",
                 location,
                 "--data-dir",
                 cluster[0].DataDirectory,

@@ -66,7 +66,7 @@ public sealed class RestoredMembersTests : IDisposable
                 .Succeeded()
                 .Output;
             const string Suggestion = "restore the other members with ";
-            Assert.Contains(Suggestion + "--to-revision 2 --backup-cluster ", output, StringComparison.Ordinal);
+            Assert.Contains(Suggestion + "--at 2 --backup-set ", output, StringComparison.Ordinal);
             suggestedFlags = output[(output.IndexOf(Suggestion, StringComparison.Ordinal) + Suggestion.Length)..]
                 .Trim();
         }
@@ -95,7 +95,7 @@ public sealed class RestoredMembersTests : IDisposable
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         Assert.Contains(
             $"exist at {Location};",
-            (await RestoreAsync(cluster[0], "--from", directory.FullName)).Error,
+            (await RestoreAsync(cluster[0], "--location", directory.FullName)).Error,
             StringComparison.Ordinal
         );
     }
@@ -118,7 +118,7 @@ public sealed class RestoredMembersTests : IDisposable
         );
         var message = status.GetProperty("lastFailure").GetProperty("message").GetString();
         Assert.Contains($"{unusedUrl}/ (Connection refused)", message, StringComparison.Ordinal);
-        Assert.Contains("--endpoint", message, StringComparison.Ordinal);
+        Assert.Contains("--endpoints", message, StringComparison.Ordinal);
 
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
         List<AgentUnderTest> agents =
@@ -199,7 +199,7 @@ public sealed class RestoredMembersTests : IDisposable
     Task<ShellResult> RestoreAsync(MemberProcess member, params string[] flags) =>
         Shell.RunAsync(
             Binaries.Store,
-            ["snapshot", "restore", $"--from={Location}", $"--data-dir={member.DataDirectory}", .. flags],
+            ["snapshot", "restore", $"--location={Location}", $"--data-dir={member.DataDirectory}", .. flags],
             null,
             TimeSpan.FromSeconds(60),
             cancellationToken: TestContext.Current.CancellationToken

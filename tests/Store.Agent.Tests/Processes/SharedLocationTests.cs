@@ -123,7 +123,7 @@ public sealed class SharedLocationTests : IDisposable
     async Task<string> ReadRestoredAsync(string backups, CancellationToken cancellationToken)
     {
         var name = $"restored-{backups}";
-        (await RestoreAsync(name, "--backup-cluster", backups.Split('-')[1])).Succeeded();
+        (await RestoreAsync(name, "--backup-set", backups.Split('-')[1])).Succeeded();
         await using var member = StartMember(name);
         await member.WaitUntilReadyAsync(cancellationToken);
         return (
@@ -142,7 +142,7 @@ public sealed class SharedLocationTests : IDisposable
             [
                 "snapshot",
                 "restore",
-                "--from",
+                "--location",
                 Location,
                 "--data-dir",
                 Path.Combine(directory.FullName, name, "data"),

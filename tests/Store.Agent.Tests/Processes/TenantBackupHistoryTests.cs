@@ -40,7 +40,7 @@ public sealed class TenantBackupHistoryTests : IDisposable
         await cluster.Root.Kv.CompactAsync(new() { Revision = last, Physical = true }, cancellationToken: Token);
 
         Assert.Equal("one\n", await RunAsync(shop, "show", "/a", $"--at={first}"));
-        Assert.Contains("/a", await RunAsync(shop, "diff", "/", $"--from={first}"), StringComparison.Ordinal);
+        Assert.Contains("/a", await RunAsync(shop, "diff", "/", $"--since={first}"), StringComparison.Ordinal);
         await RunAsync(shop, "revert", $"{roles}", "--yes");
         await RunAsync(shop, "revert", $"{second}", "--yes");
         Assert.Equal(("one", "mine"), (await shop.GetAsync("/a"), await role.GetAsync("/role/new")));

@@ -104,9 +104,9 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
 
         await using var restored = await RestoreAsync(
             Product.Store,
-            "--from",
+            "--location",
             location,
-            $"--to-revision={expected.Revision}"
+            $"--at={expected.Revision}"
         );
 
         await AssertRestoredAsync(restored[0], expected);

@@ -146,7 +146,7 @@ public sealed class SnapshotDownloadTests : IDisposable
         {
             var restored = await Shell.RunAsync(
                 Binaries.Store,
-                ["snapshot", "restore", "--from", backups.Target.Location, $"--data-dir={disk.FullName}/data"],
+                ["snapshot", "restore", "--location", backups.Target.Location, $"--data-dir={disk.FullName}/data"],
                 null,
                 TimeSpan.FromSeconds(30),
                 cancellationToken: Cancellation

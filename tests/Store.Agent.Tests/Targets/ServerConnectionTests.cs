@@ -196,7 +196,7 @@ public sealed class ServerConnectionTests : IDisposable
         (
             await Shell.RunAsync(
                 Binaries.Store,
-                ["snapshot", "restore", "--from=s3://backups", $"--data-dir={At("data")}", .. flags],
+                ["snapshot", "restore", "--location=s3://backups", $"--data-dir={At("data")}", .. flags],
                 environment,
                 TimeSpan.FromSeconds(60),
                 cancellationToken: Cancellation

@@ -46,11 +46,11 @@ public sealed class TenantRestoreTests(TenantClusterFixture fixture)
 
         var plan = (await RestoreAsync(name, revision, dryRun: true)).Plan;
         Assert.Equal((1, 3, 2, 1), (plan.Recreated, plan.Changed, plan.Deleted, plan.Expired));
-        Assert.Equal(1, (await RunAsync(["restore", name, $"--to={revision}"], input: "n\n")).ExitCode);
+        Assert.Equal(1, (await RunAsync(["restore", name, $"--at={revision}"], input: "n\n")).ExitCode);
         Assert.Null((await GetAsync(name)).Operation);
         Assert.Equal(before, await DumpAsync(client.Kv, prefix));
 
-        (await RunAsync(["restore", name, $"--to={revision}"], input: "y\n")).Succeeded();
+        (await RunAsync(["restore", name, $"--at={revision}"], input: "y\n")).Succeeded();
         Assert.Equal(expected, await DumpAsync(client.Kv, prefix));
         Assert.Equal(plan.UsedBytes, (await GetAsync(name)).UsedBytes);
     }

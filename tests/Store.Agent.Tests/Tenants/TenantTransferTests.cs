@@ -67,7 +67,7 @@ public sealed class TenantTransferTests(TenantClusterFixture fixture)
         var target = await Cluster.CreateTenantAsync("target", new() { QuotaBytes = 10_000 });
         await target.PutAsync("mine");
 
-        await AssertRejectedAsync("good.db", "--replace");
+        await AssertRejectedAsync("good.db", "--replace", "--yes");
         await Root.Tenants.UpdateAsync(
             new()
             {
@@ -77,11 +77,11 @@ public sealed class TenantTransferTests(TenantClusterFixture fixture)
             Call
         );
         await AssertRejectedAsync("good.db");
-        await AssertRejectedAsync("short.db", "--replace");
-        await AssertRejectedAsync("row.db", "--replace", "--skip-hash-check");
-        await AssertRejectedAsync("cluster.db", "--replace");
+        await AssertRejectedAsync("short.db", "--replace", "--yes");
+        await AssertRejectedAsync("row.db", "--replace", "--yes", "--skip-hash-check");
+        await AssertRejectedAsync("cluster.db", "--replace", "--yes");
 
-        (await RunAsync(["import", "target", PathOf("good.db"), "--replace"])).Succeeded();
+        (await RunAsync(["import", "target", PathOf("good.db"), "--replace", "--yes"])).Succeeded();
         Assert.Equal(await DumpAsync(source.Kv), await DumpAsync(target.Kv));
 
         async Task AssertRejectedAsync(string file, params string[] flags)

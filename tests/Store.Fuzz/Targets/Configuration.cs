@@ -78,7 +78,7 @@ sealed class Flags : Parser
     public override void Run(byte[] input) => _ = CommandLine.Parse(Text(input).Split('\0'), _ => null);
 }
 
-/// <summary>Fuzzes the parser for the revision, age or time in <c>store restore --to</c>.</summary>
+/// <summary>Fuzzes the parser for the revision, age or time in <c>store restore --at</c>.</summary>
 sealed class TimeExpressions : Parser
 {
     public override IEnumerable<byte[]> Seeds() =>

@@ -36,7 +36,7 @@ public class CommandTreeTests
         "store: --incremental-interval must be greater than 0s"
     )]
     [InlineData("snapshot restore --wal-dir= f --max-txn-ops=0", "store: --max-txn-ops must be between 1 and")]
-    [InlineData("snapshot restore f --to-revision=1", "store: --to-revision requires --from")]
+    [InlineData("snapshot restore f --at=1", "store: --at requires --location")]
     [InlineData("migrate --from=http://127.0.0.1:1", "store migrate: --data-dir is required")]
     public async Task Invalid_input_prints_one_error_line_and_exits_with_code_1(string line, string expected)
     {

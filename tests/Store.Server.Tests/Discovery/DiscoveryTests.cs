@@ -163,6 +163,24 @@ public class DiscoveryTests
     }
 
     [Fact]
+    public async Task SRV_records_list_the_endpoints_for_clients()
+    {
+        using var dns = new FakeDnsServer(
+            new()
+            {
+                ["_etcd-client-ssl-db._tcp.example.test"] = [(1, 2379, "a.example.test"), (2, 2379, "badexample.test")],
+                ["_etcd-client-db._tcp.example.test"] = [(1, 4001, "b.example.test")],
+            }
+        );
+        var discovery = new EndpointDiscovery(new SrvResolver([dns.EndPoint]), "example.test", "db");
+        Assert.Equal(
+            ["https://a.example.test:2379", "https://badexample.test:2379", "http://b.example.test:4001"],
+            await discovery.FindAsync(allowInsecure: true, Token)
+        );
+        Assert.Equal(["https://a.example.test:2379"], await discovery.FindAsync(allowInsecure: false, Token));
+    }
+
+    [Fact]
     public async Task SRV_records_list_the_members_and_the_local_member_finds_its_own_record()
     {
         using var dns = new FakeDnsServer(

@@ -41,7 +41,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             + a/new      6  TIME   1
 
             """,
-            await RunAsync("diff", "a/", "--from", "3")
+            await RunAsync("diff", "a/", "--since", "3")
         );
         Assert.Equal("http://db\n", await RunAsync("show", "a/db/url", "--at", "4"));
         Assert.Equal("http://db", await RunAsync("show", "a/db/url", "--at=4", "-o", "raw"));
@@ -70,16 +70,16 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             "~ a/db/pool  written TIME (4)   200 -> 20\n+ a/db/url   deleted TIME (5)   http://db\nRestores 1, changes"
             + " 1, keeps 1 newer key (a/new; --delete-new removes it).\nTo undo only the deletion: store revert"
             + " 5\n";
-        Assert.Equal(plan, await RunAsync("restore", "a/", "--to", "3", "--dry-run"));
+        Assert.Equal(plan, await RunAsync("restore", "a/", "--at", "3", "--dry-run"));
         foreach (var response in new[] { "", "n\n", "\n" })
             Assert.Equal(
                 plan + "Apply these changes as one revision? [y/N] Nothing was written.\n",
-                await RunAsync(response, exitCode: 1, "restore", "a/", "--to", "3")
+                await RunAsync(response, exitCode: 1, "restore", "a/", "--at", "3")
             );
         Assert.Equal(6, (await store.GetAsync("a", store.Root)).Header.Revision);
         Assert.Equal(
             plan + "Apply these changes as one revision? [y/N] Wrote revision 7. To undo: store revert 7\n",
-            await RunAsync("y\n", exitCode: 0, "restore", "a/", "--to", "3")
+            await RunAsync("y\n", exitCode: 0, "restore", "a/", "--at", "3")
         );
     }
 
@@ -106,7 +106,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             store.Root,
             cancellationToken: Token
         );
-        foreach (var command in new[] { "restore a/ --to 3", "revert 5" })
+        foreach (var command in new[] { "restore a/ --at 3", "revert 5" })
         {
             string[] arguments = [.. command.Split(' '), "--user=viewer:secret"];
             Assert.Equal(0, (await RunProcessAsync("", [.. arguments, "--dry-run"])).Item1);
@@ -149,7 +149,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             To undo only the deletion: store revert 12
 
             """,
-            await RunAsync("restore", "b/", "--to", "11", "--dry-run")
+            await RunAsync("restore", "b/", "--at", "11", "--dry-run")
         );
         Assert.StartsWith(
             "Restores 4 (b/1, b/3, b/4 and 1 more), keeps 1 newer key (b/2).\n",
@@ -164,7 +164,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         await PutAsync("a/db/pool", "200");
         Assert.Equal(
             "a/  revision 6 (TIME) -> 7 (now): 1 rewritten\n",
-            await RunAsync("diff", "a/", "--from", "6", "--stat")
+            await RunAsync("diff", "a/", "--since", "6", "--stat")
         );
     }
 
@@ -177,8 +177,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     {
         const string hint = "Did you mean a/db/?\n";
         Assert.EndsWith(hint, await RunAsync("history", "a/db"), StringComparison.Ordinal);
-        Assert.EndsWith(hint, await RunAsync("diff", "a/db", "--from", "3"), StringComparison.Ordinal);
-        var plan = await RunAsync("restore", "a/db", "--to", "3");
+        Assert.EndsWith(hint, await RunAsync("diff", "a/db", "--since", "3"), StringComparison.Ordinal);
+        var plan = await RunAsync("restore", "a/db", "--at", "3");
         Assert.StartsWith("Nothing to write.", plan, StringComparison.Ordinal);
         Assert.EndsWith(hint, plan, StringComparison.Ordinal);
         Assert.Matches(" 1 deleted key .*--prefix", await RunAsync("history", "a/db/ur"));
@@ -210,13 +210,13 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.Equal($"- {printed}  8  TIME   1\n", await RunAsync("history", printed, "--deleted"));
         Assert.EndsWith(
             $"\n- {printed}  8  TIME   1\n",
-            await RunAsync("diff", printed, "--from", "7"),
+            await RunAsync("diff", printed, "--since", "7"),
             StringComparison.Ordinal
         );
         Assert.Equal("1\n", await RunAsync("show", printed, "--at", "7"));
         Assert.StartsWith(
             $"Restores 1 ({printed}).\n",
-            await RunAsync("restore", printed, "--to", "7", "--yes"),
+            await RunAsync("restore", printed, "--at", "7", "--yes"),
             StringComparison.Ordinal
         );
     }
@@ -238,7 +238,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.Equal(
             "long  revision 7 (TIME) -> 8 (now): 1 changed\n"
                 + $"~ long  8  TIME   ...{new string('x', 15)}1\\n2 -> ...{new string('x', 15)}3\\n2\n",
-            await RunAsync("diff", "long", "--from", "7")
+            await RunAsync("diff", "long", "--since", "7")
         );
         Assert.Contains("~ long", await RunAsync("history"), StringComparison.Ordinal);
     }
@@ -262,7 +262,10 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
                 );
             await store.Keys.TxnAsync(txn, store.Root, cancellationToken: Token);
         }
-        var lines = (await RunAsync("diff", "many/", "--from", "6")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = (await RunAsync("diff", "many/", "--since", "6")).Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries
+        );
         Assert.Contains("many/  revision 6 (TIME) -> 126 (now): 12000 new", lines);
         Assert.Equal(keys, lines.Where(line => line[0] == '+').Select(line => line.Split(' ')[1]));
     }
@@ -273,7 +276,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         await PutAsync("young/1", "1");
         await PutAsync("young/2", "2");
         await store.Keys.DeleteRangeAsync(new() { Key = Text("young/1") }, store.Root, cancellationToken: Token);
-        var output = await RunAsync("diff", "young/", "--from", "3h");
+        var output = await RunAsync("diff", "young/", "--since", "3h");
         Assert.StartsWith("young/  before the first write -> ", output, StringComparison.Ordinal);
         Assert.Contains("(now): 1 new\n+ young/2", output, StringComparison.Ordinal);
         Assert.EndsWith("'store history young/ --deleted'.\n", output, StringComparison.Ordinal);
@@ -282,7 +285,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [Fact]
     public async Task A_restore_to_a_time_before_the_first_write_is_rejected()
     {
-        var (code, _, error) = await RunProcessAsync("", ["restore", "a/", "--to", "3h", "--delete-new"]);
+        var (code, _, error) = await RunProcessAsync("", ["restore", "a/", "--at", "3h", "--delete-new"]);
         Assert.Equal(1, code);
         Assert.Contains("before the first write", error, StringComparison.Ordinal);
         Assert.EndsWith("'store history --deleted'\n", error, StringComparison.Ordinal);
@@ -292,16 +295,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     public async Task A_time_of_day_in_the_future_resolves_to_yesterday_and_is_printed_with_its_date()
     {
         var yesterday = DateTime.Today.AddDays(-1);
-        var (_, _, error) = await RunProcessAsync("", ["diff", "a/", "--from", "23:59:59"]);
+        var (_, _, error) = await RunProcessAsync("", ["diff", "a/", "--since", "23:59:59"]);
         Assert.Matches($"^23:59:59 .* {yesterday:yyyy-MM-dd}T23:59:59", error);
-    }
-
-    [Fact]
-    public async Task Commands_accept_both_aliases_of_a_point_in_time_flag()
-    {
-        Assert.Equal("20\n", await RunAsync("show", "a/db/pool", "--to", "3"));
-        Assert.Equal(await RunAsync("diff", "a/", "--from=3"), await RunAsync("diff", "a/", "--since=3"));
-        Assert.Equal(await RunAsync("history", "a/", "--from=3"), await RunAsync("history", "a/", "--since=3"));
     }
 
     [Theory]
@@ -351,14 +346,14 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("diff a/", "--from is required")]
-    [InlineData("diff a/ --from yesterday", "--from", "not 'yesterday'")]
-    [InlineData("diff a/ --from 10.30", "--from", "not '10.30'")]
-    [InlineData("restore a/ --to 2026-11-27 20:34", "one argument", "2026-11-27T20:34:00")]
-    [InlineData("diff --from=2026-11-27 9:05", "one argument", "2026-11-27T09:05:00")]
-    [InlineData("diff a/ --from 99", "revision 99", "future", "revision is 6")]
+    [InlineData("diff a/", "--since is required")]
+    [InlineData("diff a/ --since yesterday", "--since", "not 'yesterday'")]
+    [InlineData("diff a/ --since 10.30", "--since", "not '10.30'")]
+    [InlineData("restore a/ --at 2026-11-27 20:34", "one argument", "2026-11-27T20:34:00")]
+    [InlineData("diff --since=2026-11-27 9:05", "one argument", "2026-11-27T09:05:00")]
+    [InlineData("diff a/ --since 99", "revision 99", "future", "revision is 6")]
     [InlineData("show a/db/url 4", "--at 4?")]
-    [InlineData("restore a/ 10m", "--to 10m?")]
+    [InlineData("restore a/ 10m", "--at 10m?")]
     [InlineData("revert 4 5", "store revert 4", "store revert 5")]
     [InlineData("history a b", "'a' and 'b'", "--prefix")]
     [InlineData("show a/none --at 3", "'a/none' did not exist", "store history a/none")]
@@ -366,10 +361,12 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [InlineData("history x --user alice:wrong", "etcdserver: authentication failed, invalid user ID or password")]
     [InlineData("history x --user alice:alice-secret", "permission denied", "smaller range")]
     [InlineData("revert 1", "first write", "revision 2")]
-    [InlineData("restore  --to 3", "\"\" with --prefix")]
-    [InlineData("restore /registry/ --to 3 --namespace shop --raw", "--namespace", "--only-deleted --raw")]
+    [InlineData("restore  --at 3", "\"\" with --prefix")]
+    [InlineData("restore /registry/ --at 3 --namespace shop --raw", "--namespace", "--only-deleted --raw")]
     [InlineData("restore --namespace shop --kubeconfig /absent", "kubeconfig", "/absent")]
     [InlineData("history a/ --tenant absent", "tenant")]
+    [InlineData("show a/db/pool --to 3", "unknown flag --to")]
+    [InlineData("diff a/ --from 3", "unknown flag --from")]
     [InlineData("history a --nonsense", "unknown flag --nonsense", "store history --help")]
     public async Task Invalid_input_produces_a_single_line_error(string command, params string[] expected)
     {

@@ -187,7 +187,7 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
             $"Restores 1 ({RegistryPrefix}configmaps/default/app), skips 1 object that Kubernetes recreates"
                 + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2}\nThe keys were"
                 + $" restored, but any external resources that they refer to were not.\n",
-            await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--raw", "--yes")
+            await RunAsync("restore", RegistryPrefix, "--at", $"{last}", "--raw", "--yes")
         );
     }
 
@@ -201,7 +201,7 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
         var (code, output, error) = await TryAsync(["revert", $"{deletion}", .. flags]);
         Assert.Equal((1, ""), (code, output));
         Assert.Contains(
-            $"store restore {RegistryPrefix}configmaps/default/app --to {deletion - 1}",
+            $"store restore {RegistryPrefix}configmaps/default/app --at {deletion - 1}",
             error,
             StringComparison.Ordinal
         );
@@ -233,7 +233,7 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
         await PutAsync("secrets/default/s", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:old:..."));
         var last = await DeleteAllAsync() - 1;
         await PutAsync("secrets/default/t", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:new:..."));
-        string[] restore = ["restore", RegistryPrefix + "secrets/", "--to", $"{last}", "--raw", "--yes"];
+        string[] restore = ["restore", RegistryPrefix + "secrets/", "--at", $"{last}", "--raw", "--yes"];
         var (code, output, error) = await TryAsync(restore);
         Assert.Equal(1, code);
         Assert.Matches(

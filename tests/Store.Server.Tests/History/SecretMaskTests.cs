@@ -162,8 +162,8 @@ public sealed class SecretMaskTests(ConsoleMember member) : IClassFixture<Consol
             ["show", key, "--at", revision],
             ["show", key, "--at", revision, "-o", "raw"],
             ["history", key, "-o", "json"],
-            ["diff", key, "--from", revision],
-            ["restore", key, "--to", revision, "--raw", "--dry-run"],
+            ["diff", key, "--since", revision],
+            ["restore", key, "--at", revision, "--raw", "--dry-run"],
         ];
         foreach (var command in commands)
             Assert.Equal((false, true), (await PrintsAsync(command), await PrintsAsync([.. command, "--reveal"])));

@@ -74,7 +74,7 @@ public sealed class StandbyCommandTests
         await b.RunAsync($"standby follow {a.AsSource}");
         await b.UntilStatusAsync("following");
         a.Link.Partition();
-        await b.RunAsync("standby promote --force");
+        await b.RunAsync("standby promote --force --yes");
         await a.Cluster.Root.PutAsync("/registry/secrets/shop/db", "overwritten");
         var revision = await a.Cluster.Root.PutAsync("/registry/secrets/shop/db", Secret);
         await a.Cluster.Root.Kv.CompactAsync(new() { Revision = revision, Physical = true }, Options);
@@ -152,7 +152,7 @@ public sealed class StandbyCommandTests
         await Wait.UntilAsync(async () => (await ListAsync(standby)).Count >= 50);
         a.Link.Partition();
         b.Link.Partition();
-        var output = await b.RunAsync("standby promote --force");
+        var output = await b.RunAsync("standby promote --force --yes");
         await stop.CancelAsync();
         await writers;
         return ([.. acknowledged], output);

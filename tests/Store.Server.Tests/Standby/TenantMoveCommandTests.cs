@@ -15,21 +15,24 @@ public sealed class TenantMoveCommandTests
         await shop.PutAsync("title", "Shop");
         var snapshot = Path.Combine(a.Credentials, "shop.db");
         await a.RunAsync($"tenant export shop {snapshot}");
-        string[] blocked = [$"export shop {snapshot}", $"import shop {snapshot} --replace", "restore shop --to 1m"];
+        string[] blocked = [$"export shop {snapshot}", $"import shop {snapshot} --replace", "restore shop --at 1m"];
 
-        await b.PrintsAsync($"tenant move shop --from {a.AsSource}", "To switch over: store tenant move shop --switch");
+        await b.PrintsAsync(
+            $"tenant move shop --from {a.AsSource}",
+            "To switch over: store tenant move shop --promote"
+        );
         await b.PrintsAsync("tenant show shop", "(?s)State: +Receiving.*move to this cluster.*Link: +following");
         foreach (var command in blocked.Append("delete shop --yes"))
-            await b.FailsAsync($"tenant {command}", "is moving to this cluster; .* --switch or --cancel");
+            await b.FailsAsync($"tenant {command}", "is moving to this cluster; .* --promote or --cancel");
 
         await shop.PutAsync("title", "Moved");
         a.Link.Partition();
         await b.FailsAsync(
-            "tenant move shop --switch --timeout 100ms",
+            "tenant move shop --promote --timeout 100ms",
             "timed out .*switching over.* run the command again"
         );
         a.Link.Heal();
-        await b.PrintsAsync("tenant move shop --switch", "moved to this cluster");
+        await b.PrintsAsync("tenant move shop --promote", "moved to this cluster");
         Assert.Equal("Moved", await (await b.Cluster.ConnectAsync("shop")).GetAsync("title"));
         await b.FailsAsync($"tenant move shop --from {a.AsSource}", "already moved .* nothing was copied");
         await b.FailsAsync("tenant move shop --cancel", "already moved");
@@ -51,15 +54,15 @@ public sealed class TenantMoveCommandTests
         var move = $"tenant move store --from {a.AsSource} --from-tenant shop";
 
         await b.FailsAsync("tenant move store --dry-run", "--dry-run requires --from");
-        await b.FailsAsync("tenant move store --switch", "is not moving to this cluster");
+        await b.FailsAsync("tenant move store --promote", "is not moving to this cluster");
         await b.FailsAsync($"tenant move store --from {a.AsSource}", "cannot replicate tenant store at .*not found");
-        await b.PrintsAsync($"{move} --dry-run --switch", "Nothing was changed");
+        await b.PrintsAsync($"{move} --dry-run --promote", "Nothing was changed");
         await b.PrintsAsync("tenant list", "No tenants");
         await b.RunAsync(move);
         await b.PrintsAsync("tenant move store --cancel", "Canceled the move");
         await b.PrintsAsync("tenant list", "No tenants");
 
-        await b.PrintsAsync($"{move} --switch", "Tenant store has moved");
+        await b.PrintsAsync($"{move} --promote", "Tenant store has moved");
         await a.PrintsAsync("tenant delete shop", "(?s)The tenant has moved.*Deleted tenant shop", input: "y\n");
     }
 }

@@ -111,11 +111,11 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
     {
         await (await Cluster.CreateTenantAsync("young")).PutAsync("key");
 
-        var error = (await fixture.RunAsync("restore young --to 1h --yes")).Error;
+        var error = (await fixture.RunAsync("restore young --at 1h --yes")).Error;
 
         var earliest = RevisionNumber().Match(error).Value;
         Assert.Equal($"{(await GetAsync("young")).CreatedRevision}", earliest);
-        (await fixture.RunAsync($"restore young --to {earliest} --yes")).Succeeded();
+        (await fixture.RunAsync($"restore young --at {earliest} --yes")).Succeeded();
     }
 
     [Fact]

@@ -24,7 +24,7 @@ function commandOf({ prefix, namespace, keys, names = [], revision, only_deleted
     atob(prefix ?? keys[0]),
     namespace && ['--namespace', namespace],
     names.map(name => ['--resource', bytesOfText(name)]),
-    ['--to', revision],
+    ['--at', revision],
     onlyDeleted && '--only-deleted',
   ];
   return `store restore ${words.flat(2).filter(word => word).map(shellQuote).join(' ')}`;

@@ -4,6 +4,8 @@ using Store.Agent.Backups;
 using Store.Agent.Catalog;
 using Store.Agent.Loops;
 using Store.Agent.Startup;
+using Store.Cli.Connections;
+using Store.Cli.Options;
 using Store.Node.Versioning;
 using Store.Protocol;
 using Store.Startup;
@@ -19,6 +21,7 @@ static class AgentCommand
         Back up the cluster continuously.
         Run one agent alongside each member. Only one agent is active and takes backups at any given time.
         If authentication is enabled, the agent's user needs the store:backup role.
+        Unlike the client commands, the agent ignores the ETCDCTL_ environment variables.
         """;
 
     static readonly (BackupSchedule Schedule, RetentionPolicy Retention) Default = (
@@ -26,9 +29,7 @@ static class AgentCommand
         RetentionPolicy.Default
     );
 
-    static readonly Option<string> Location = Value(
-            "--location",
-            "LOCATION",
+    static readonly Option<string> Location = Vocabulary.Location(
             "Backup target (required): a directory on a separate volume, s3://BUCKET/PREFIX or"
                 + " azblob://CONTAINER/PREFIX."
         ),
@@ -50,7 +51,12 @@ static class AgentCommand
             "BYTES",
             "Maximum scratch space to use. A backup or verification that needs more fails."
         ),
-        Endpoint = Value("--endpoint", "URL", "Client URL of the member.", "http://127.0.0.1:2379"),
+        Endpoint = Value(
+            "--endpoints",
+            "URLS",
+            "Client URL of the agent's member. Specify only one.",
+            "http://127.0.0.1:2379"
+        ),
         IncrementalInterval = Value(
             "--incremental-interval",
             "DURATION",
@@ -133,7 +139,7 @@ static class AgentCommand
     {
         var command = new Command("agent", Description)
             .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ScratchDir, ScratchLimit])
-            .WithOptions([Endpoint, .. CredentialOptions.All])
+            .WithOptions([Endpoint, .. ConnectionSettings.All])
             .WithOptions([IncrementalInterval, FullInterval, FullRateLimit, VerificationInterval])
             .WithOptions([PitrRetentionDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
             .WithOptions([MetricsUrl, ControlUrl, .. Logging.All]);
@@ -161,7 +167,8 @@ static class AgentCommand
             // Use a subdirectory, because the agent empties it and the configured directory may contain other files.
             ScratchDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
             MaxScratchBytes = parsed.GetNumber(ScratchLimit),
-            Member = CredentialOptions.Read(parsed, parsed.GetUrl(Endpoint)!),
+            // The variables in an administrator's shell would let the agent run as root, or against another member.
+            Member = ConnectionSettings.Read(FlagReader.WithoutVariables(parsed), parsed.GetUrl(Endpoint)!),
             Schedule = new(Positive(FullInterval), Positive(IncrementalInterval)),
             Retention = new(
                 // If the user specifies hourly retention but no PITR retention, disable PITR retention instead of

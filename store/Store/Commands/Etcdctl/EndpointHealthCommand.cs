@@ -18,11 +18,7 @@ namespace Store.Commands.Etcdctl;
 /// </summary>
 static class EndpointHealthCommand
 {
-    public static readonly Option<string> CommandTimeout = CommandOptions.Value(
-        "--command-timeout",
-        "DURATION",
-        "Timeout for the health check. Defaults to 5s."
-    );
+    static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     static readonly Option<bool> AllMembers = CommandOptions.Switch("--cluster", "Check all members of the cluster.");
 
@@ -40,13 +36,13 @@ static class EndpointHealthCommand
     static async Task<int> RunAsync(ParseResult parsed)
     {
         var (output, error) = (Console.Out, Console.Error);
-        var timeout = GoDuration.Parse(ConnectionOptions.Value(parsed, CommandTimeout) ?? "5s")
-            ?? throw new ConfigurationException("--command-timeout must be a duration such as 5s");
+        var flags = FlagReader.WithVariables(parsed);
+        var timeout = ConnectionSettings.ReadCommandTimeout(flags) ?? DefaultTimeout;
         using var listing = new CancellationTokenSource(timeout);
         var endpoints = await EndpointsAsync(parsed, listing.Token);
         using var checking = new CancellationTokenSource(timeout);
         var all = await Task.WhenAll(endpoints.Select(endpoint => CheckAsync(parsed, endpoint, checking.Token)));
-        if (ConnectionOptions.Value(parsed, CommandOptions.WriteOut) == "json")
+        if (flags.Text(CommandOptions.WriteOut) == "json")
             await output.WriteLineAsync(new JsonArray([.. all.Select(ToJson)]).ToJsonString());
         else
             foreach (var (endpoint, took, failure) in all)
@@ -63,7 +59,7 @@ static class EndpointHealthCommand
 
     static async Task<string[]> EndpointsAsync(ParseResult parsed, CancellationToken deadline)
     {
-        var named = ConnectionOptions.Endpoints(parsed);
+        var named = await ConnectionOptions.EndpointsAsync(parsed);
         if (!parsed.GetValue(AllMembers))
             return named;
         try

@@ -27,17 +27,7 @@ static class EtcdctlCommand
             new Command("endpoint") { EndpointHealthCommand.Create() },
             SnapshotCommand.Create(),
             EtcdPrograms.VersionCommand("etcdctl"),
-        }.WithOptions([
-            .. ConnectionOptions.All,
-            EndpointHealthCommand.CommandTimeout,
-            WriteOut,
-            Value("--dial-timeout", "DURATION", Ignored),
-            Value("--keepalive-time", "DURATION", Ignored),
-            Value("--keepalive-timeout", "DURATION", Ignored),
-            Switch("--insecure-transport", Ignored),
-            Switch("--debug", Ignored),
-            Switch("--hex", Ignored),
-        ]);
+        }.WithOptions([.. ConnectionOptions.All, WriteOut, Switch("--debug", Ignored), Switch("--hex", Ignored)]);
         // Scripts pass these options before or after any command, including commands that only read a file.
         foreach (var option in root.Options)
             option.Recursive = true;

@@ -109,7 +109,7 @@ sealed class Datastore(MemberOptions options) : IDisposable
         {
             client ??= new(options);
             return await client.InvokeAsync(
-                (channel, headers) => request(channel, new(headers, DateTime.UtcNow + RequestTimeout)),
+                (channel, headers) => request(channel, new(headers, client.Deadline(RequestTimeout))),
                 CancellationToken.None
             );
         }

@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Store.Cli.Connections;
+using Store.Cli.Invocations;
 using Store.Cli.KubernetesApi;
+using Store.Cli.Options;
 using Store.Client;
 using Store.Commands.Migrate;
 using Store.Node.Versioning;
@@ -51,12 +54,21 @@ static class KubeadmCommand
         ),
         DiscardWrites = Switch(
             "--discard-writes",
-            "If the other command's new server does not start, return to the data as of its switchover."
+            "If the other command's new server does not start, return to the data as of its switchover. Prompts for"
+                + " confirmation."
         );
 
     public static Command Create()
     {
-        Option[] common = [DryRun, DiscardWrites, KubernetesDirectory, KubeconfigFile, .. CredentialOptions.All];
+        Option[] common =
+        [
+            DryRun,
+            DiscardWrites,
+            Vocabulary.Yes,
+            KubernetesDirectory,
+            KubeconfigFile,
+            .. ConnectionSettings.All,
+        ];
         var migrate = new Command("migrate", MigrateDescription).WithOptions([StoreImage, .. common]);
         migrate.SetAction(parsed =>
         {
@@ -87,6 +99,12 @@ static class KubeadmCommand
             throw new ConfigurationException(
                 $"run this command as root on a kubeadm control plane node, which has {directory}/manifests"
             );
+        if (
+            parsed.GetValue(DiscardWrites)
+            && !parsed.GetValue(DryRun)
+            && !UserInput.Confirm(parsed, "This discards all writes since the switchover. Continue?")
+        )
+            return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
         using var signals = new StopSignals();
         // The migration continues if the SSH connection is lost.
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
@@ -135,7 +153,7 @@ static class KubeadmCommand
 
     static MemberOptions Credentials(ParseResult parsed, EtcdManifest manifest, Uri url)
     {
-        var specified = CredentialOptions.Read(parsed, url);
+        var specified = ConnectionSettings.Read(FlagReader.WithVariables(parsed), url);
         if (manifest.Flag("trusted-ca-file") is not { } trusted)
             return specified;
         var client = Path.Combine(Path.GetDirectoryName(trusted)!, "healthcheck-client");
@@ -169,6 +187,12 @@ static class KubeadmCommand
         gate.Hidden = true;
         gate.SetAction(async parsed =>
         {
+            if (
+                parsed.GetValue(DiscardWrites)
+                && !parsed.GetValue(DryRun)
+                && !UserInput.Confirm(parsed, "This discards all writes since the switchover. Continue?")
+            )
+                return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
             using var signals = new StopSignals();
             var (reached, open) = NodeFiles.GateFiles(parsed.GetRequiredValue(directory), parsed.GetRequiredValue(id));
             Disk.WriteAtomically(reached, System.Text.Encoding.UTF8.GetBytes(ServerVersion.Product));

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Store.Cli.Connections;
+using Store.Cli.Options;
 using Store.Client;
 using Store.Protocol;
 using Store.Replication.Following;
@@ -27,9 +29,7 @@ static class MigrateCommand
         To roll back and make etcd writable again, run `etcdctl alarm disarm`.
         """;
 
-    static readonly Option<string> From = Value(
-            "--from",
-            "URL[,URL...]",
+    static readonly Option<string> From = Vocabulary.From(
             "Client URLs of the source cluster, which must run etcd 3.4 or later (required). If one URL does not"
                 + " respond, the next is used."
         ),
@@ -39,8 +39,8 @@ static class MigrateCommand
             "Directory that contains any of ca.crt, tls.crt, tls.key and etcd-root-password. Replaces the individual"
                 + " credential options."
         ),
-        SwitchFile = Value(
-            "--switch-file",
+        PromoteFile = Value(
+            "--promote-file",
             "FILE",
             "Run unattended, for example in a pod: retry after every failure, and switch over when FILE contains"
                 + " 'true'."
@@ -48,12 +48,11 @@ static class MigrateCommand
         StatusUrl = Value(
             "--listen-status-urls",
             "URL",
-            "URL that serves the migration progress as JSON at /status. Requires --switch-file.",
+            "URL that serves the migration progress as JSON at /status. Requires --promote-file.",
             "http://127.0.0.1:2385"
         );
 
-    static readonly Option<bool> SwitchImmediately = Switch(
-        "--switch",
+    static readonly Option<bool> Promote = Vocabulary.Promote(
         "Switch over as soon as replication has caught up with etcd."
     );
 
@@ -68,8 +67,8 @@ static class MigrateCommand
     public static Command Create()
     {
         var command = new Command("migrate", Description)
-            .WithOptions([From, .. CredentialOptions.All, CredentialsDir])
-            .WithOptions([SwitchImmediately, SwitchFile, StatusUrl, .. Member.All]);
+            .WithOptions([From, .. ConnectionSettings.All, CredentialsDir])
+            .WithOptions([Promote, PromoteFile, StatusUrl, .. Member.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -99,7 +98,7 @@ static class MigrateCommand
             signal.Cancel = true;
             requested.TrySetResult();
         });
-        if (parsed.GetValue(SwitchFile) is { } file)
+        if (parsed.GetValue(PromoteFile) is { } file)
         {
             await new UnattendedMigration(Open, member, file, GetPodIdentity(), Report).RunAsync(
                 parsed.GetUrl(StatusUrl)!,
@@ -107,7 +106,7 @@ static class MigrateCommand
             );
             return;
         }
-        if (parsed.GetValue(SwitchImmediately))
+        if (parsed.GetValue(Promote))
             requested.SetResult();
         else
             _ = Task.Run(() =>
@@ -136,16 +135,17 @@ static class MigrateCommand
             throw new ConfigurationException("--from must be an etcd client URL, such as https://127.0.0.1:2379");
         if (parsed.GetValue<string>("--data-dir") is null)
             throw new ConfigurationException("--data-dir is required; it specifies the data directory to create");
-        if (parsed.IsSpecified(StatusUrl) && !parsed.IsSpecified(SwitchFile))
-            throw new ConfigurationException("--listen-status-urls requires --switch-file");
+        if (parsed.IsSpecified(StatusUrl) && !parsed.IsSpecified(PromoteFile))
+            throw new ConfigurationException("--listen-status-urls requires --promote-file");
         if (parsed.GetUrl(StatusUrl) is not { Scheme: "http" })
             throw new ConfigurationException("--listen-status-urls must be an HTTP URL such as http://127.0.0.1:2385");
     }
 
     static MemberOptions SourceOf(ParseResult parsed, Uri url)
     {
+        var settings = ConnectionSettings.Read(FlagReader.WithVariables(parsed), url);
         if (parsed.GetValue(CredentialsDir) is not { } directory)
-            return CredentialOptions.Read(parsed, url);
+            return settings;
         string? FindFile(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
         var (cert, key, password) = (FindFile("tls.crt"), FindFile("tls.key"), FindFile("etcd-root-password"));
         if (cert is null != key is null)
@@ -153,12 +153,13 @@ static class MigrateCommand
                 $"{directory} contains only one of tls.crt and tls.key; provide both or neither",
                 SourceFailure.CredentialsInvalid
             );
-        return new MemberOptions(url)
+        return settings with
         {
             CAFile = FindFile("ca.crt"),
             CertFile = cert,
             KeyFile = key,
             User = password is null ? null : "root",
+            Password = null,
             PasswordFile = password,
         };
     }

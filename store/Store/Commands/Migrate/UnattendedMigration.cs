@@ -163,7 +163,7 @@ sealed class UnattendedMigration(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             if (lastReadError != e.Message)
-                log($"--switch-file cannot be read: {e.Message}");
+                log($"--promote-file cannot be read: {e.Message}");
             lastReadError = e.Message;
             return false;
         }

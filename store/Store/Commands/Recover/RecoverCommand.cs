@@ -25,15 +25,13 @@ static class RecoverCommand
         If --data-dir is repeated, the command only reports which directory is the most up to date.
         """;
 
-    static readonly Option<bool> Yes = CommandOptions.Switch("--yes", "Skip the confirmation prompt.");
-
     public static Command Create()
     {
         var command = new Command("recover", Description)
         {
             DataDirectoryOptions.DataDir,
             DataDirectoryOptions.WalDir,
-            Yes,
+            Vocabulary.Yes,
         };
         command.SetAction(parsed =>
         {
@@ -48,7 +46,7 @@ static class RecoverCommand
     /// <summary>Compares several data directories and returns whether any of them is usable.</summary>
     static bool Compare(IReadOnlyList<string> directories, ParseResult parsed, TextWriter output)
     {
-        if (parsed.IsSpecified(DataDirectoryOptions.WalDir) || parsed.IsSpecified(Yes))
+        if (parsed.IsSpecified(DataDirectoryOptions.WalDir) || parsed.IsSpecified(Vocabulary.Yes))
             throw new ConfigurationException(
                 "--wal-dir and --yes cannot be used when comparing several data directories; remove them, or specify"
                     + " only the --data-dir to recover from"
@@ -91,7 +89,7 @@ static class RecoverCommand
             return true;
         }
         RequireNoQuorum(candidate);
-        if (!parsed.IsSpecified(Yes))
+        if (!parsed.IsSpecified(Vocabulary.Yes))
         {
             output.Write(
                 $"Remove all other members and recover from this data directory? Type '{ConfirmationWord}' to confirm: "

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Options;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
@@ -60,11 +61,13 @@ static class SalvageCommand
         "Read the files quarantined by an incomplete automatic rebuild."
     );
 
+    static readonly Option<string> Format = Vocabulary.OutputFormat("Output format: simple (default) or json.");
+
     public static Command Create()
     {
         var command = new Command("salvage", Description)
             .WithOptions([DataDirectoryOptions.DataDir, DataDirectoryOptions.WalDir, OutputDir, Quarantine])
-            .WithOptions([Name, PeerUrls, ClusterToken, BumpRevision, WriteOut]);
+            .WithOptions([Name, PeerUrls, ClusterToken, BumpRevision, Format]);
         command.SetAction(Run);
         return command;
     }
@@ -84,7 +87,7 @@ static class SalvageCommand
             report = WriteMember(salvage, parsed);
         var json = SalvageJson.Serialize(report);
         File.WriteAllText(report.SavedAt, json + "\n");
-        if (parsed.GetFormat() == "json")
+        if (parsed.GetValue(Format) == "json")
             Console.WriteLine(json);
         else
             report.Write(Console.Out);
@@ -99,8 +102,8 @@ static class SalvageCommand
             );
         if (!parsed.IsSpecified(OutputDir))
             throw new ConfigurationException("--output-dir is required; it specifies the data directory to create");
-        if (parsed.GetFormat() is not ("simple" or "json"))
-            throw new ConfigurationException($"--write-out must be simple or json, not '{parsed.GetFormat()}'");
+        if (parsed.GetValue(Format) is { } format and not ("simple" or "json"))
+            throw new ConfigurationException($"--output must be simple or json, not '{format}'");
         _ = parsed.GetNumber(BumpRevision);
     }
 

@@ -1,11 +1,12 @@
 using System.CommandLine;
-using System.Globalization;
 using Store.Agent;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
 using Store.Agent.Targets;
+using Store.Cli.Invocations;
+using Store.Cli.Options;
 using Store.Protocol;
 using Store.State.EtcdFormat;
 using static Store.Cli.Options.CommandOptions;
@@ -13,53 +14,45 @@ using static Store.Cli.Options.CommandOptions;
 namespace Store.Commands.Snapshots;
 
 /// <summary>
-/// Implements <c>store snapshot restore --from</c>, which restores from the agent's backups instead of a snapshot file.
+/// Implements <c>store snapshot restore --location</c>, which restores from the agent's backups instead of a
+/// snapshot file.
 /// </summary>
 sealed class BackupSource(ParseResult parsed, LocationOptions location, RecoveryTarget target)
 {
-    static readonly Option<string> From = Value(
-            "--from",
-            "LOCATION",
-            "Restore from the backups at this location (the agent's --location)."
+    static readonly Option<string> Location = Vocabulary.Location("Restore from the agent's backups at this location."),
+        At = Vocabulary.At(
+            "Point in time to restore: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z). Defaults to"
+                + " the latest recovery point. Requires --location."
         ),
-        ToTime = Value(
-            "--to-time",
-            "TIME",
-            "Point in time to restore, such as 2026-11-27T20:34:00Z. Defaults to the latest recovery point. Requires"
-                + " --from."
-        ),
-        ToRevision = Value("--to-revision", "N", "Revision to restore. Requires --from."),
         Cluster = Value(
-            "--backup-cluster",
+            "--backup-set",
             "ID",
-            "Cluster to restore if the location contains backups of several clusters. Requires --from."
+            "Cluster to restore if the location contains backups of several clusters. Requires --location."
         ),
         EncryptionKey = Value(
             "--encryption-key-file",
             "FILE",
             "File with the agent's encryption key, or with the private key if the agent uses a public key. Requires"
-                + " --from."
+                + " --location."
         );
 
-    public static readonly IReadOnlyList<Option> Options = [From, ToTime, ToRevision, Cluster, EncryptionKey];
+    public static readonly IReadOnlyList<Option> Options = [Location, At, Cluster, EncryptionKey];
 
-    /// <summary>Returns the backup source that the options specify, or <c>null</c> if --from is not set.</summary>
+    /// <summary>Returns the backup source that the options specify, or <c>null</c> if --location is not set.</summary>
     /// <exception cref="ConfigurationException">The options conflict.</exception>
     public static BackupSource? FromOptions(ParseResult parsed)
     {
-        if (parsed.GetValue(From) is not { } from)
+        if (parsed.GetValue(Location) is not { } location)
             return Options.FirstOrDefault(parsed.IsSpecified) is { } unexpected
-                ? throw new ConfigurationException(
-                    $"{unexpected.Name} requires --from, which specifies the backup location"
-                )
+                ? throw new ConfigurationException($"{unexpected.Name} requires --location")
                 : null;
         if (parsed.GetValue(SnapshotFile.Source) is not null)
-            throw new ConfigurationException("specify either a snapshot file or --from, not both");
+            throw new ConfigurationException("specify either a snapshot file or --location, not both");
         if (SnapshotFile.DownloadOptions.FirstOrDefault(parsed.IsSpecified) is { } downloadOption)
             throw new ConfigurationException(
-                $"{downloadOption.Name} applies only to a snapshot URL and cannot be used with --from"
+                $"{downloadOption.Name} applies only to a snapshot URL and cannot be used with --location"
             );
-        return new(parsed, ObjectStoreOptions.Read(parsed, From.Name, from), TargetOf(parsed));
+        return new(parsed, ObjectStoreOptions.Read(parsed, Location.Name, location), TargetOf(parsed));
     }
 
     /// <summary>Selects and unpacks the backups for the recovery target, and restores them.</summary>
@@ -116,36 +109,28 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     /// <param name="cluster">
     /// The cluster to select, or <c>null</c> if the location contains backups of only one cluster.
     /// </param>
-    string DescribeFallback(RecoveryPlan? fallback, string? cluster)
+    static string DescribeFallback(RecoveryPlan? fallback, string? cluster)
     {
         if (fallback is null)
             return "; no earlier recovery point is available";
         var end = fallback.Chain[^1];
         // A revision is ambiguous if the location contains backups of several clusters.
-        var clusterOption = cluster is null ? "" : $" --backup-cluster {cluster}";
+        var clusterOption = cluster is null ? "" : $" --backup-set {cluster}";
         return $"; the latest intact recovery point is {(fallback.Until == end.To ? "at" : "before")}"
-            + $" {end.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with --to-revision {fallback.Until}"
-            + clusterOption
-            + (target is RecoveryTarget.Time ? " instead of --to-time" : "");
+            + $" {end.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with --at {fallback.Until}"
+            + clusterOption;
     }
 
-    static RecoveryTarget TargetOf(ParseResult parsed)
-    {
-        if (parsed.IsSpecified(ToTime) && parsed.IsSpecified(ToRevision))
-            throw new ConfigurationException("specify either --to-time or --to-revision, not both");
-        if (parsed.GetNumber(ToRevision) is { } revision)
-            return new RecoveryTarget.Revision(revision);
-        if (parsed.GetValue(ToTime) is not { } text)
-            return new RecoveryTarget.Latest();
-        // Require a time zone, so that the result does not depend on the machine's local time zone.
-        return
-            text.Contains('T', StringComparison.Ordinal)
-            && (text.EndsWith('Z') || text.LastIndexOfAny(['+', '-']) > text.IndexOf('T', StringComparison.Ordinal))
-            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
-            ? new RecoveryTarget.Time(time)
-            : throw new ConfigurationException(
-                $"--to-time must be a timestamp with a time zone, such as 2026-11-27T20:34:00Z or"
-                    + $" 2026-11-27T21:34:00+01:00, not '{text}'"
-            );
-    }
+    static RecoveryTarget TargetOf(ParseResult parsed) =>
+        UserInput.ReadPointInTime(parsed, At) switch
+        {
+            null => new RecoveryTarget.Latest(),
+            { HasRevision: true } point => new RecoveryTarget.Revision(point.Revision),
+            { HasTimeMs: true } point => new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs)),
+            var point => new RecoveryTarget.Time(
+                DateTimeOffset.FromUnixTimeMilliseconds(
+                    Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - point.AgeMs)
+                )
+            ),
+        };
 }

@@ -45,7 +45,7 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
     {
         var from = parsed.GetValue(Source)
             ?? throw new ConfigurationException(
-                "a snapshot file or --from is required; see 'store snapshot restore --help'"
+                "a snapshot file or --location is required; see 'store snapshot restore --help'"
             );
         var url =
             Uri.TryCreate(from, UriKind.Absolute, out var uri) && from.Contains("://", StringComparison.Ordinal)

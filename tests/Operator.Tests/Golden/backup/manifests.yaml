@@ -152,8 +152,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "361d9a9706a781be"
-    storecluster.io/checksum: "3886759a888b9542"
+    storecluster.io/applied-hash: e41aa0981e82d4c5
+    storecluster.io/checksum: b3385fd7464095ae
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "81832407ebc3affa"
+        storecluster.io/template-hash: ab53a16c4ac93529
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -316,7 +316,7 @@ spec:
             - "--keep-daily=14"
             - "--keep-weekly=8"
             - "--keep-min=3"
-            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"
@@ -478,8 +478,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "71501c2582ce9e79"
-    storecluster.io/checksum: "3de3e25f0efd51f2"
+    storecluster.io/applied-hash: "8f654ab330ea3392"
+    storecluster.io/checksum: e088d79deb7643d4
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -506,7 +506,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "81832407ebc3affa"
+        storecluster.io/template-hash: ab53a16c4ac93529
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -642,7 +642,7 @@ spec:
             - "--keep-daily=14"
             - "--keep-weekly=8"
             - "--keep-min=3"
-            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "50d14123ddf323a6"
-    storecluster.io/checksum: bb7f48aee53f67bf
+    storecluster.io/applied-hash: faca754ac0d60282
+    storecluster.io/checksum: "9805c07ed215564b"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -252,7 +252,7 @@ spec:
         - args:
             - "--from=https://etcd-0.etcd.shop.svc:2379,https://etcd-1.etcd.shop.svc:2379"
             - "--credentials-dir=/etc/store/etcd"
-            - "--switch-file=/etc/store/switch-over/switch-over"
+            - "--promote-file=/etc/store/switch-over/switch-over"
             - "--listen-status-urls=http://0.0.0.0:2385"
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"

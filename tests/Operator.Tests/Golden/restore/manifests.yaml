@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: d548be27b5531ae0
-    storecluster.io/checksum: "888ce954f5dc2b61"
+    storecluster.io/applied-hash: "9f9a0f89c36af681"
+    storecluster.io/checksum: "966baaef55c8a3ad"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "903c11a1b0ba786e"
+        storecluster.io/template-hash: "364aaeadb4cd045f"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -248,7 +248,7 @@ spec:
         - args:
             - "--location=/etc/store/backup/volume"
             - "--verification-interval=0s"
-            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"
@@ -307,13 +307,13 @@ spec:
       enableServiceLinks: false
       initContainers:
         - args:
-            - "--from=azblob://backups/shop/orders"
+            - "--location=azblob://backups/shop/orders"
             - "--azure-account=shop"
             - "--azure-endpoint=http://azurite.example:10000/shop"
             - "--azure-credentials-dir=/etc/store/restore/credentials"
             - "--encryption-key-file=/etc/store/restore/key/old"
-            - "--backup-cluster=000000000000cafe"
-            - "--to-time=2026-11-27T20:34:00Z"
+            - "--backup-set=000000000000cafe"
+            - "--at=2026-11-27T20:34:00Z"
             - "--scratch-dir=/data/restore"
             - "--once"
             - "--name=orders-1"
@@ -443,8 +443,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "8b25338be966f7a2"
-    storecluster.io/checksum: b3b23d819be4de3e
+    storecluster.io/applied-hash: ab77dc63b6f0e8dc
+    storecluster.io/checksum: eba31cc40adbcb46
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -471,7 +471,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "903c11a1b0ba786e"
+        storecluster.io/template-hash: "364aaeadb4cd045f"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -586,7 +586,7 @@ spec:
         - args:
             - "--location=/etc/store/backup/volume"
             - "--verification-interval=0s"
-            - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
             - "--key=/etc/store/tls/client/tls.key"

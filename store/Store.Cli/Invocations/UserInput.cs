@@ -1,0 +1,40 @@
+using System.CommandLine;
+using Store.Cli.Options;
+using Store.Cli.Output;
+using Store.Client;
+using Store.Protocol;
+using Store.Protocol.History;
+
+namespace Store.Cli.Invocations;
+
+/// <summary>Reads the input that all commands interpret in the same way.</summary>
+public static class UserInput
+{
+    /// <summary>Parses a point-in-time option. Returns <c>null</c> if the option was not specified.</summary>
+    public static PointInTime? ReadPointInTime(ParseResult parsed, Option<string> option)
+    {
+        if (parsed.GetValue(option) is not { } text)
+            return null;
+        var point = PointInTimeSyntax.Parse(text, out var isYesterday)
+            ?? throw new ConfigurationException(
+                $"{option.Name} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
+                    + $" not '{text}'"
+            );
+        if (isYesterday)
+            parsed.InvocationConfiguration.Error.WriteLine(
+                $"{text} is later than the current time; using {TimeFormat.Format(point.TimeMs)}."
+            );
+        return point;
+    }
+
+    /// <summary>Prompts for confirmation, unless --yes is set. The end of the input counts as no.</summary>
+    public static bool Confirm(ParseResult parsed, string question)
+    {
+        if (parsed.GetValue(Vocabulary.Yes))
+            return true;
+        var output = parsed.InvocationConfiguration.Output;
+        output.Write($"{question} [y/N] ");
+        output.Flush();
+        return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
+}
