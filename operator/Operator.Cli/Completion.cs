@@ -86,6 +86,7 @@ static class Completion
             "MEMBER" or "--member" when parsed.GetResult(Invocation.Name)?.Tokens is [var name] => (
                 await kubectl.GetAsync<StoreCluster>(name.Value)
             ).Status?.Members?.Select(member => member.Name) ?? [],
+            "--output" => ["json"],
             null => command.Subcommands.Select(verb => verb.Name),
             _ => [],
         };

@@ -31,6 +31,35 @@ static class BackupCommands
     public static async Task ListAsync(Invocation run)
     {
         var cluster = await run.GetClusterAsync();
+        var backups = (await run.Kubectl.ListAsync<StoreBackup>())
+            .Where(backup => backup.Spec.Cluster == cluster.Name())
+            .OrderBy(backup => backup.CreationTimestamp());
+        var restores = (await run.Kubectl.ListAsync<StoreRestore>()).Where(restore =>
+            restore.Spec.Cluster == cluster.Name() && restore.Status?.ClusterId is not null
+        );
+        if (run.PrintsJson)
+            PrintJson(cluster, backups, restores);
+        else
+            Print(cluster, backups, restores);
+    }
+
+    static void PrintJson(StoreCluster cluster, IEnumerable<StoreBackup> backups, IEnumerable<StoreRestore> restores) =>
+        Terminal.PrintJson(
+            new
+            {
+                status = cluster.Status?.Backup,
+                condition = Conditions.Find(cluster.Status?.Conditions, ConditionTypes.BackupReady),
+                formerBackupSets = restores.Select(restore => new
+                {
+                    storeRestore = restore.Name(),
+                    id = restore.Status!.ClusterId,
+                }),
+                storeBackups = backups.Select(backup => new { name = backup.Name(), status = backup.Status }),
+            }
+        );
+
+    static void Print(StoreCluster cluster, IEnumerable<StoreBackup> backups, IEnumerable<StoreRestore> restores)
+    {
         var window = cluster.Status?.Backup;
         if (window is { RecoverableFrom: var from, RecoverableUntil: { } until })
             Terminal.Print(
@@ -42,17 +71,14 @@ static class BackupCommands
             Terminal.Print($"  Older recovery window: {Period(older.From, older.Until)}");
         if (Conditions.Find(cluster.Status?.Conditions, ConditionTypes.BackupReady) is { Status: not "True" } problem)
             Terminal.Print($"{problem.Reason}: {problem.Message}");
-        foreach (var restore in await run.Kubectl.ListAsync<StoreRestore>())
-        {
-            if (restore.Spec.Cluster == cluster.Name() && restore.Status?.ClusterId is { } id)
-                Terminal.Print($"To restore data from before StoreRestore {restore.Name()}, use --backup-set {id}");
-        }
-
-        var backups = (await run.Kubectl.ListAsync<StoreBackup>()).OrderBy(backup => backup.CreationTimestamp());
+        foreach (var restore in restores)
+            Terminal.Print(
+                $"To restore data from before StoreRestore {restore.Name()}, use --backup-set"
+                    + $" {restore.Status!.ClusterId}"
+            );
         Terminal.PrintTable(
             ["STOREBACKUP", "PHASE", "TIME", "REVISION", "MESSAGE"],
             from backup in backups
-            where backup.Spec.Cluster == cluster.Name()
             let seen = backup.Status ?? new()
             select new[] { backup.Name(), seen.Phase, Terminal.FormatTime(seen.Time), $"{seen.Revision}", seen.Message }
         );

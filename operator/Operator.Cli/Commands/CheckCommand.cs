@@ -29,15 +29,19 @@ static class CheckCommand
             "--output=json",
             $"--filename={run.Parsed.GetValue(Filename)}",
         ]);
-        run.ExitCode = result.Succeeded ? 0 : 1;
-        foreach (var item in Kubectl.Items(result.Output))
-        {
-            var error = Validate(item);
-            Terminal.Print($"{item["kind"]} {item["metadata"]?["name"]}: {error ?? "ok"}");
-            if (error is not null)
-                run.ExitCode = 1;
-        }
+        var verdicts = Kubectl
+            .Items(result.Output)
+            .Select(item => new Verdict($"{item["kind"]}", $"{item["metadata"]?["name"]}", Validate(item)))
+            .ToList();
+        var isValid = result.Succeeded && verdicts.TrueForAll(verdict => verdict.Error is null);
+        run.ExitCode = isValid ? 0 : 1;
+        if (run.PrintsJson)
+            Terminal.PrintJson(new { valid = isValid, objects = verdicts });
+        else
+            verdicts.ForEach(verdict => Terminal.Print($"{verdict.Kind} {verdict.Name}: {verdict.Error ?? "ok"}"));
     }
+
+    sealed record Verdict(string Kind, string Name, string? Error);
 
     static string? Validate(JsonNode item) =>
         ((string?)item["apiVersion"] == StoreCluster.ApiVersionText ? (string?)item["kind"] : null) switch

@@ -23,7 +23,15 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
         Description = "Member to connect to, even if it is not ready. Defaults to the leader or another ready member",
     };
 
+    public static readonly Option<string> Output = new Option<string>("--output", "-o")
+    {
+        Description = "Output format. The only value is json",
+        HelpName = "FORMAT",
+    }.AcceptOnlyFromAmong("json");
+
     public ParseResult Parsed => parsed;
+
+    public bool PrintsJson => parsed.GetValue(Output) is not null;
 
     public CancellationToken Cancellation => cancellation;
 

@@ -20,6 +20,7 @@ sealed record OperationProgress(bool Done, string? Message, IEnumerable<V1Condit
     public static readonly Option<TimeSpan?> Timeout = new("--timeout")
     {
         Description = "How long to wait, such as 90s or 1h30m [default: 1h]",
+        HelpName = "DURATION",
         CustomParser = ParseDuration,
     };
 

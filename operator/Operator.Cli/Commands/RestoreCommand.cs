@@ -15,12 +15,14 @@ static class RestoreCommand
     /// </summary>
     static readonly TimeSpan PendingGracePeriod = TimeSpan.FromSeconds(15);
 
-    static readonly Option<string> Time = new("--time")
+    public static readonly Option<RecoveryPoint> At = new("--at")
     {
-        Description = "Point in time to restore to, such as 2026-11-27T20:34:00Z",
+        Description =
+            "Point in time to restore to: a revision (48212), an age (10m, 2h, 3d) or a time (20:34,"
+            + " 2026-11-27T20:34:00Z)",
+        HelpName = "WHEN",
+        CustomParser = RecoveryPoint.Parse,
     };
-
-    static readonly Option<long?> Revision = new("--revision") { Description = "Revision to restore to" };
 
     static readonly Option<string> Backup = new("--backup") { Description = "StoreBackup to restore" };
 
@@ -29,9 +31,10 @@ static class RestoreCommand
         Description =
             "ID of the backup set to restore from (backupSetID). Use it to select backups taken before an earlier"
             + " restore",
+        HelpName = "ID",
     };
 
-    static readonly Option<string> Member = new("--member")
+    static readonly Option<string> FromMember = new("--from-member")
     {
         Description =
             "Member whose volume is used to recover from a permanent quorum loss, or 'Best' to select the member"
@@ -44,13 +47,11 @@ static class RestoreCommand
         DefaultValueFactory = _ => StoreRestoreSpec.Required,
     };
 
-    public static readonly Option[] Flags = [Time, Revision, Backup, BackupSetId, Member, SafetyBackup];
+    public static readonly Option[] ClusterFlags = [At, Backup, BackupSetId, FromMember, SafetyBackup];
 
     public static readonly Argument<string> Tenant = new("TENANT") { Description = "Name of the StoreTenant" };
 
-    public static readonly Option[] TenantFlags = [Time, Revision];
-
-    public static async Task RunAsync(Invocation run) =>
+    public static async Task RunForClusterAsync(Invocation run) =>
         await RunAsync(run, CreateRequest(run.Parsed, await run.GetClusterAsync()));
 
     /// <summary>Restores a tenant. This requires no access to the StoreCluster or its namespace.</summary>
@@ -112,8 +113,8 @@ static class RestoreCommand
             Spec = new()
             {
                 TenantRef = new() { Name = tenant.Name() },
-                Time = parsed.GetValue(Time),
-                Revision = parsed.GetValue(Revision),
+                Time = parsed.GetValue(At)?.Time,
+                Revision = parsed.GetValue(At)?.Revision,
             },
         };
 
@@ -124,11 +125,11 @@ static class RestoreCommand
             Spec = new()
             {
                 ClusterRef = new() { Name = cluster.Name() },
-                Time = parsed.GetValue(Time),
-                Revision = parsed.GetValue(Revision),
+                Time = parsed.GetValue(At)?.Time,
+                Revision = parsed.GetValue(At)?.Revision,
                 BackupRef = parsed.GetValue(Backup) is { } backup ? new() { Name = backup } : null,
                 BackupSetId = parsed.GetValue(BackupSetId),
-                Member = parsed.GetValue(Member),
+                Member = parsed.GetValue(FromMember),
                 SafetyBackup = parsed.GetRequiredValue(SafetyBackup),
             },
         };

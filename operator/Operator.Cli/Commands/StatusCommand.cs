@@ -21,15 +21,37 @@ static class StatusCommand
     {
         var cluster = await run.GetClusterAsync();
         var status = cluster.Status ?? new StoreClusterStatus();
+        var warnings = SharedNodeWarnings(status).ToList();
+        if (await GetStalenessWarningAsync(run, cluster) is { } staleness)
+            warnings.Insert(0, staleness);
+        if (run.PrintsJson)
+            Terminal.PrintJson(
+                new
+                {
+                    name = cluster.Name(),
+                    warnings,
+                    status,
+                }
+            );
+        else
+            Print(cluster, status, warnings);
+    }
+
+    static IEnumerable<string> SharedNodeWarnings(StoreClusterStatus status) =>
+        from member in status.Members ?? []
+        where member.Node is not null
+        group member.Name by member.Node into node
+        where node.Count() > 1
+        select $"{string.Join(", ", node)} share node {node.Key}";
+
+    static void Print(StoreCluster cluster, StoreClusterStatus status, List<string> warnings)
+    {
         Terminal.Print(
             $"{cluster.Name()}: {status.Phase ?? "Pending"}, {status.ReadyReplicas ?? 0} of {cluster.Spec.Replicas}"
                 + $" members ready{(status.Leader is { } leader ? $", leader {leader}" : "")}"
         );
-        if (await GetStalenessWarningAsync(run, cluster) is { } staleness)
-            Terminal.Print($"Warning: {staleness}");
-        foreach (var node in (status.Members ?? []).Where(one => one.Node is not null).GroupBy(one => one.Node))
-            if (node.Count() > 1)
-                Terminal.Print($"Warning: {string.Join(", ", node.Select(one => one.Name))} share node {node.Key}");
+        foreach (var warning in warnings)
+            Terminal.Print($"Warning: {warning}");
         foreach (var (label, message) in Problems(status).DistinctBy(problem => problem.Message))
             Terminal.Print($"  {label}: {message}");
         if (status.Endpoints is { } endpoints)

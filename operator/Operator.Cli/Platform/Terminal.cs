@@ -1,4 +1,6 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
+using Operator.Api;
 
 namespace Operator.Cli.Platform;
 
@@ -8,11 +10,15 @@ namespace Operator.Cli.Platform;
 /// </summary>
 static partial class Terminal
 {
+    static readonly JsonSerializerOptions Indented = new(GuardedJson.Options) { WriteIndented = true };
+
     /// <summary>Writes a result to standard output.</summary>
     public static void Print(string line) => Console.WriteLine(Escape(line).ReplaceLineEndings(" "));
 
     /// <summary>Writes a progress message, a warning, or an error to standard error.</summary>
     public static void Note(string line) => Console.Error.WriteLine(Escape(line).ReplaceLineEndings(" "));
+
+    public static void PrintJson<T>(T value) => Console.WriteLine(Escape(JsonSerializer.Serialize(value, Indented)));
 
     public static void PrintTable(string[] header, IEnumerable<string?[]>? rows)
     {
@@ -25,7 +31,7 @@ static partial class Terminal
             Print(string.Concat(row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
     }
 
-    /// <summary>Formats a time in the format that <c>restore --time</c> accepts.</summary>
+    /// <summary>Formats a time in the format that <c>--at</c> accepts.</summary>
     public static string? FormatTime(DateTime? time) => time is { } known ? $"{known.ToUniversalTime():s}Z" : null;
 
     /// <summary>Escapes control and formatting characters, except for line feeds and tabs.</summary>

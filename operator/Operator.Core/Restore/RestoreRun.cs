@@ -361,8 +361,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
 
     static string UndoAdvice(StoreRestore restore, StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: not null, BackupSetId: { } former }
-            ? $"; to undo the restore, run 'kubectl storecluster restore {restore.Spec.Cluster} --backup-set {former}"
-                + $" -n {restore.Metadata.NamespaceProperty}'"
+            ? $"; to undo the restore, run 'kubectl storecluster restore-cluster {restore.Spec.Cluster}"
+                + $" --backup-set {former} -n {restore.Metadata.NamespaceProperty}'"
             : "";
 
     static string SafetyBackupNote(StoreRestoreStatus status) =>

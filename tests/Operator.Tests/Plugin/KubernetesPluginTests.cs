@@ -71,6 +71,8 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             new(0, "StoreCluster good: ok\n", ""),
             await plugin.RunAsync("check -f -", Manifest("good", "{}"))
         );
+        var json = await plugin.RunAsync("check -f - -o json", Manifest("good", "{}"));
+        Assert.Equal("good", (string?)JsonNode.Parse(json.Output)!["objects"]![0]!["name"]);
         var typo = await plugin.RunAsync("check -f -", Manifest("typo", "{replica: 3}"));
         Assert.Contains("spec.replica", typo.Error, StringComparison.Ordinal);
         const string Window = "{schedule: '0 0 30 2 *', durationSeconds: 3600}";
@@ -123,6 +125,9 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             StringComparison.Ordinal
         );
         Assert.Matches(@"orders-1 +Leader +Ready", status.Output);
+        var json = (await plugin.RunAsync("status orders -o json")).Output;
+        Assert.DoesNotContain("\u001b", json, StringComparison.Ordinal);
+        Assert.Equal("orders-1", (string?)JsonNode.Parse(json)!["status"]!["leader"]);
         Assert.DoesNotContain("kube-system", plugin.Calls, StringComparison.Ordinal);
 
         await SetStatusAsync(new { @operator = "store-system/gone" });
@@ -227,6 +232,8 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Equal(exitCode, result.ExitCode);
         Assert.Contains(outcome, result.Output + result.Error, StringComparison.Ordinal);
         Assert.Matches($"{created} +{phase}", (await plugin.RunAsync("backups orders")).Output);
+        var listed = JsonNode.Parse((await plugin.RunAsync("backups orders -o json")).Output)!["storeBackups"]![0]!;
+        Assert.Equal($"{created} {phase}", $"{listed["name"]} {listed["status"]!["phase"]}");
     }
 
     [Theory]
@@ -235,7 +242,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     public async Task Restore_confirms_with_the_status_field_and_withdraws_an_unconfirmed_request(bool yes)
     {
         await CreateClusterAsync();
-        var restore = plugin.RunAsync($"restore orders --revision 7 --wait=false --yes={yes}");
+        var restore = plugin.RunAsync($"restore-cluster orders --at 7 --wait=false --yes={yes}");
         var plan = new
         {
             phase = "AwaitingConfirmation",
@@ -272,7 +279,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             "storetenants",
             cancellationToken: Cancellation
         );
-        var restore = plugin.RunAsync("restore-tenant shop --revision 7 --wait=false --yes");
+        var restore = plugin.RunAsync("restore-tenant shop --at 7 --wait=false --yes");
         var plan = new { phase = "AwaitingConfirmation", confirmation = "shop@incarnation=3.0" };
         await SetStatusAsync(plan, "storerestores", await UntilCreatedAsync("storerestores"));
         Assert.Equal(0, (await restore).ExitCode);
@@ -391,7 +398,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Equal(0, (await plugin.RunAsync("completion")).ExitCode);
         async Task<string> CompleteAsync(string words) =>
             (await PluginSandbox.FinishAsync(plugin.StartShell($"kubectl __complete storecluster {words}"))).Output;
-        Assert.Equal("restart\nrestore\nrestore-tenant\n:4\n", await CompleteAsync("rest"));
+        Assert.Equal("restart\nrestore-cluster\nrestore-tenant\n:4\n", await CompleteAsync("rest"));
         Assert.Equal("orders\n:4\n", await CompleteAsync($"status -n {Namespace} ''"));
         Assert.Equal("orders-1\n:4\n", await CompleteAsync($"replace-member orders -n {Namespace} ''"));
     }

@@ -425,7 +425,7 @@ public sealed class RestoreRunTests
         );
         Assert.Equal(StoreRestoreStatus.Succeeded, run.Status.Phase);
         Assert.EndsWith(
-            "run 'kubectl storecluster restore orders --backup-set cafe -n shop'",
+            "run 'kubectl storecluster restore-cluster orders --backup-set cafe -n shop'",
             run.Status.Message,
             StringComparison.Ordinal
         );
