@@ -55,7 +55,10 @@ static class SchemaBuilder
                     : JsonSerializer.SerializeToNode(stored.Value);
         CompleteDefault(schema);
         if (property.GetCustomAttribute<RangeAttribute>() is { } range)
-            (schema["minimum"], schema["maximum"]) = (range.Minimum, range.Maximum);
+        {
+            schema["minimum"] = range.Minimum;
+            schema["maximum"] = range.Maximum;
+        }
         if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
             schema["enum"] = new JsonArray([.. choice.Values.Select(value => JsonSerializer.SerializeToNode(value))]);
         if (property.GetCustomAttribute<PatternAttribute>() is { } pattern)

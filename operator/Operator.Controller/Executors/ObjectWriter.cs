@@ -57,7 +57,8 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
     public bool BelongsToCluster<T>(T live, T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        (var found, live.Metadata.Labels) = (live.Metadata.Labels, rendered.Metadata.Labels);
+        var found = live.Metadata.Labels;
+        live.Metadata.Labels = rendered.Metadata.Labels;
         var belongs = view.Owns(live) || RetainedData.IsOrphan(view, live) || SecretRetention.IsReleased(view, live);
         live.Metadata.Labels = found;
         return belongs;

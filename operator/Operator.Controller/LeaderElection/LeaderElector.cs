@@ -113,7 +113,10 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         if (current.Value is not { } lease)
             return HandleError(current.Error!);
         if (lease.Metadata.ResourceVersion != observedVersion)
-            (observedVersion, observedAt) = (lease.Metadata.ResourceVersion, time.GetTimestamp());
+        {
+            observedVersion = lease.Metadata.ResourceVersion;
+            observedAt = time.GetTimestamp();
+        }
         // A manually created Lease may have no spec.
         var held = lease.Spec ?? new V1LeaseSpec();
         var free =

@@ -41,7 +41,11 @@ public sealed record SystemUser
 
     readonly Func<string, string> secretOf;
 
-    SystemUser(string user, Func<string, string> secretOf) => (User, this.secretOf) = (user, secretOf);
+    SystemUser(string user, Func<string, string> secretOf)
+    {
+        User = user;
+        this.secretOf = secretOf;
+    }
 
     public string User { get; }
 
