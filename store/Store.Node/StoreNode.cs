@@ -366,7 +366,7 @@ public sealed class StoreNode : IAsyncDisposable
         && string.Equals(self.Version, ServerVersion.Etcd, StringComparison.Ordinal)
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
-    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StateMachine.ReadSnapshotMetadata);
+    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StoredMetadata.Read);
 
     /// <summary>
     /// Installs a snapshot after the core has reset its log to the snapshot's index. No entries are applied until the

@@ -96,7 +96,7 @@ sealed class History
 
     /// <summary>Returns whether a member's cluster serves a user's keys, like <c>NodeCalls.CheckServes</c>.</summary>
     public static bool Serves(SimMember member, string user) =>
-        member.Replica.State.View is { Replication.WriteError: StoreError.None } view
+        member.Replica.State.View is { ClusterKeyspace.ServesWrites: true } view
         && (user != MoveAdministrator.Name || view.Auth.TenantOf(user) is { IsFenced: false });
 
     /// <param name="isRoleChecked">See <see cref="Bug.CheckRoleBeforeReadIndex"/>.</param>

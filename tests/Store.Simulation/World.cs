@@ -5,7 +5,6 @@ using Store.Raft;
 using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Recovery;
-using Store.State;
 using Store.State.Engine;
 using Store.State.Mvcc;
 using Store.State.Replicas;
@@ -121,7 +120,7 @@ public sealed class World
             HasPeer ? Pair!.Clusters.SelectMany(cluster => cluster.LiveMembers)
             : Pair is null ? UpMembers
             : LiveMembers
-        ).Where(member => !member.IsPaused && member.Replica.State.View.Replication.ReadError == StoreError.None);
+        ).Where(member => !member.IsPaused && member.Replica.State.View.ClusterKeyspace.ServesLocalReads);
 
     /// <summary>The members that are running and have not been removed.</summary>
     internal List<SimMember> LiveMembers => [.. Members.Where(member => member.IsUp && Committed.IsMember(member.Id))];

@@ -14,7 +14,7 @@ public static class PrimaryEndpoint
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
-        var role = node.View.Replication.WriteErrorFor(hasStandbyFlag) switch
+        var role = node.View.KeyspaceStateOf(tenant: 0, hasStandbyFlag).Writes switch
         {
             StoreError.None => "primary",
             StoreError.ClusterFenced => "fenced",

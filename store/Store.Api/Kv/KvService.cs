@@ -7,6 +7,7 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Commands;
 using Store.State.Replicas;
 using Store.State.Requests;
 using Store.State.Views;
@@ -243,7 +244,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
 
     ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call)
     {
-        var cost = node.View.EstimateCost(command, memory.Budget);
+        var cost = CommandTable.EstimateCost(node.View, command, memory.Budget);
         return IsCheap(cost) ? node.ProposeAsync(command, call, identity) : ProposeExpensiveAsync(cost, command, call);
     }
 

@@ -47,9 +47,7 @@ public sealed partial class TenantJobRunner(
         {
             // A standby runs no jobs. Its primary runs them, and the standby replicates their results.
             var view = node.View;
-            await SynchronizeAsync(
-                view.Replication.WriteError == StoreError.None ? view.Auth.Tenants : TenantDirectory.Empty
-            );
+            await SynchronizeAsync(view.ClusterKeyspace.ServesWrites ? view.Auth.Tenants : TenantDirectory.Empty);
             await ((Task)changed.WaitAsync(CheckInterval, stopping)).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing
             );

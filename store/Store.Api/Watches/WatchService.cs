@@ -6,6 +6,8 @@ using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Views;
 using Store.State.Watch;
 
 namespace Store.Api.Watches;
@@ -44,7 +46,7 @@ public sealed class WatchService(
             WatchLimit = new(call, node),
             DiskLimiter = flow.Work.PastEvents.For(http),
             Memory = call.Connection?.Memory,
-            CurrentTenant = () => call.Tenant is { } tenant ? node.View.Auth.Tenants.Find(tenant.Id) : null,
+            CurrentKeyspace = () => KeyspaceOf(node.View, call.Tenant?.Id ?? 0),
         };
         stream.Authorization?.FenceChanged = session.Wake;
         var receiving = ReceiveAsync(session, requests, stream);
@@ -114,4 +116,7 @@ public sealed class WatchService(
             throw;
         }
     }
+
+    static (bool IsServed, Tenant? Tenant) KeyspaceOf(StateView view, uint tenant) =>
+        (view.KeyspaceStateOf(tenant).ServesLocalReads, view.Auth.Tenants.Find(tenant));
 }

@@ -86,8 +86,10 @@ sealed class WatchSession : IDisposable
     /// </summary>
     public ConnectionMemory? Memory { get; init; }
 
-    /// <summary>Returns the current definition of the client's tenant, or <c>null</c> if it has none.</summary>
-    public Func<Tenant?> CurrentTenant { get; init; } = static () => null;
+    /// <summary>
+    /// Returns whether the client's keyspace serves watches, and the current definition of its tenant if it has one.
+    /// </summary>
+    public Func<(bool IsServed, Tenant? Tenant)> CurrentKeyspace { get; init; } = static () => (true, null);
 
     bool IsMemoryFull => Memory?.HasCapacity(MemoryUse.LongLived) == false;
 
@@ -184,12 +186,13 @@ sealed class WatchSession : IDisposable
         requests.Clear();
         ChargeWatchers();
         Memory?.Add(-dequeuedBytes);
-        // The tenant is read after the stream has advanced, so no event of a restore is ever delivered.
-        if (CurrentTenant() is { } tenant && (tenant.IsFenced || tenant.Since != tenantSince))
+        // The keyspace is read after the stream has advanced, so no event of a restore is ever delivered.
+        var (isServed, tenant) = CurrentKeyspace();
+        if (!isServed || (tenant is not null && tenant.Since != tenantSince))
         {
             readsDisk = false;
             stream.PullControlReplies(responses);
-            return !tenant.IsFenced || inbox.Reader.TryPeek(out _);
+            return isServed || inbox.Reader.TryPeek(out _);
         }
         var history = feed.History;
         stream.SkipUnchanged(history);
@@ -209,7 +212,7 @@ sealed class WatchSession : IDisposable
     /// <summary>Cancels the existing watchers if the tenant has been restored since they were created.</summary>
     void FollowTenant()
     {
-        if (CurrentTenant() is not { IsFenced: false } tenant || tenant.Since == tenantSince)
+        if (CurrentKeyspace() is not (true, { } tenant) || tenant.Since == tenantSince)
             return;
         (tenantSince, output.Keyspace) = (tenant.Since, tenant.Keyspace);
         var restored = new Revision(tenant.Record.Operation?.EndRevision ?? tenant.Record.CreatedRevision);

@@ -186,7 +186,7 @@ public sealed record BootedStorage(
             identity,
             StorageOptions.Wal(options, logger),
             StorageOptions.Rocks(options, logger),
-            isStateLost ? null : StateMachine.ReadSnapshotMetadata
+            isStateLost ? null : StoredMetadata.Read
         );
         BootstrapLog.BackendOpened(logger, data.Path, GoDuration.Format(Stopwatch.GetElapsedTime(started)));
         try

@@ -33,7 +33,7 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
     {
         if (data.Identity is not { } owner || options.ForceNewCluster)
             throw Unrecoverable(options, failure, "this member cannot be rebuilt automatically");
-        var part = data.Quarantine.FindCorruptPart(StateMachine.ReadSnapshotMetadata);
+        var part = data.Quarantine.FindCorruptPart(StoredMetadata.Read);
         if (quarantined.Contains(part))
             throw Unrecoverable(options, failure, "the replacement data is also corrupt, so check the disk");
         var urls = SourceUrls(data, part);
@@ -50,7 +50,7 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
                     + $" restart this member"
             );
         if (part == CorruptPart.Log)
-            data.Quarantine.MoveLog(StateMachine.ReadSnapshotMetadata, StorageOptions.Wal(options, logger));
+            data.Quarantine.MoveLog(StoredMetadata.Read, StorageOptions.Wal(options, logger));
         else
             data.Quarantine.MoveState();
         quarantined.Add(part);

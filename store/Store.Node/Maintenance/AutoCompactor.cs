@@ -62,7 +62,7 @@ public sealed class AutoCompactor(
             if (target <= done || target.Value <= 0 || loop.Status.Role != RaftRole.Leader)
                 continue;
             // A standby takes its compaction points from its source.
-            if (replication.WriteError != StoreError.None || !await CompactAsync(target))
+            if (!loop.View.ClusterKeyspace.ServesWrites || !await CompactAsync(target))
                 continue;
             done = target;
             samples.Compacted();

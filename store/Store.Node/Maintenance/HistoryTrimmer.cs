@@ -47,7 +47,7 @@ sealed class HistoryTrimmer(
 
     TimeSpan Poll(CancellationToken stopping)
     {
-        if (!loop.IsLeader || loop.View.Replication.ReadError != StoreError.None)
+        if (!loop.IsLeader || !loop.View.ClusterKeyspace.ServesLocalReads)
             return FollowerTick;
         if (Next(loop.View) is not { } trim)
             return Tick;

@@ -8,7 +8,6 @@ using Store.State;
 using Store.State.Commands;
 using Store.State.Leases;
 using Store.State.Replicas;
-using Store.State.Requests;
 using Store.State.Tenants;
 
 namespace Store.Node.Replication;
@@ -28,10 +27,8 @@ sealed class ProposalRequests(Replica replica, LoopInbox inbox, PublishedView vi
     public Task<Reply> ProposeAsync(Command command, IProposalTimings? timings)
     {
         var id = NextRequestId();
-        // Reject the write before it reaches the Raft log. A write that is rejected only when it is applied would still
-        // use space from the disk reserve.
-        if (view.Current.Cluster.IsDiskFull && RequestValidation.QuotaCost(command) > 0)
-            return Task.FromResult(Failure(id, StoreError.NoSpace));
+        if (CommandTable.CheckProposal(view.Current, command) is not StoreError.None and var rejection)
+            return Task.FromResult(Failure(id, rejection));
         command.RequestId = id;
         replica.State.PrepareProposal(command, new LeaseId(Random.Shared.NextInt64(1, long.MaxValue)));
         // Encode on the caller's thread, because the replica thread is the throughput bottleneck.

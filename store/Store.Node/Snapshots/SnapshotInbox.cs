@@ -136,7 +136,7 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         {
             if (MessageValidator.Validate(install) is { } error)
                 throw new StorageException($"the received snapshot is invalid: {error}");
-            SnapshotStore.Check(received, StateMachine.ValidateSnapshot);
+            SnapshotStore.Check(received, StoredMetadata.ReadAndValidate);
         }
         catch
         {

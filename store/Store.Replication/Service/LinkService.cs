@@ -181,7 +181,7 @@ public sealed class LinkService(
     static StoreError CheckMove(StateView view, string name, SourceInfo source)
     {
         var tenant = view.Auth.Tenants.Find(name);
-        return view.Replication.WriteError is not StoreError.None and var notPrimary ? notPrimary
+        return view.ClusterKeyspace.Writes is not StoreError.None and var notPrimary ? notPrimary
             : LinkOf(view, name) is not null ? StoreError.None
             : MoveRules.CheckReceiver(view.Auth, tenant, view.UsageOf(tenant?.Id ?? 0), source.Tenant);
     }

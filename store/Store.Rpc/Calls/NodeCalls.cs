@@ -54,13 +54,7 @@ public static class NodeCalls
         /// Checks that this cluster still serves the caller's keys. A linearizable read must call it after the read
         /// index, because a lagging member learns of a fence only then, when another cluster may already have writes.
         /// </summary>
-        public StoreError CheckServes(RpcCall call)
-        {
-            var view = node.View;
-            return call.Tenant is { } tenant && view.Auth.Tenants.Find(tenant.Id) is null or { IsFenced: true }
-                ? StoreError.TenantUnavailable
-                : view.Replication.WriteError;
-        }
+        public StoreError CheckServes(RpcCall call) => node.View.KeyspaceStateOf(call.Tenant?.Id ?? 0).Writes;
     }
 
     /// <summary>

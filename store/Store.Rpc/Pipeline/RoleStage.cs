@@ -6,6 +6,7 @@ using Store.Protocol.Tenants;
 using Store.Protocol.V3electionpb;
 using Store.Rpc.Calls;
 using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Pipeline;
 
@@ -36,7 +37,8 @@ sealed class RoleStage : RpcStage
     /// <param name="hasStandbyFlag">Whether the member was started with <c>--standby-of</c>.</param>
     public RoleStage(INode node, bool hasStandbyFlag)
     {
-        (this.node, this.hasStandbyFlag) = (node, hasStandbyFlag);
+        this.node = node;
+        this.hasStandbyFlag = hasStandbyFlag;
         var published = node.View.Replication;
         node.Published += view =>
         {
@@ -46,6 +48,9 @@ sealed class RoleStage : RpcStage
             published = view.Replication;
         };
     }
+
+    /// <summary>The caller's tenant is not known before it has been authenticated, which happens later.</summary>
+    KeyspaceState ClusterKeyspace => node.View.KeyspaceStateOf(tenant: 0, hasStandbyFlag);
 
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
@@ -59,15 +64,14 @@ sealed class RoleStage : RpcStage
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
-        var replication = node.View.Replication;
-        var error = replication.WriteErrorFor(hasStandbyFlag);
-        if (error == StoreError.None || !ServesKeys(call))
+        var keyspace = ClusterKeyspace;
+        if (keyspace.ServesWrites || !ServesKeys(call))
             return default;
-        var isStaleRead =
+        var isLocalRead =
             call.Request is RangeRequest { Serializable: true }
             || call.Method.IsServedByLearners(call.Request)
             || call.Method.Descriptor.Service == Watch.Descriptor;
-        return isStaleRead && replication.WriteError == StoreError.NotPrimary ? default : new(error);
+        return new(isLocalRead ? keyspace.LocalReads : keyspace.Writes);
     }
 
     /// <summary>A watch stream survives a rejected request, so it must be ended explicitly.</summary>
@@ -90,10 +94,7 @@ sealed class RoleStage : RpcStage
     {
         if (
             call.Status.StatusCode == Grpc.Core.StatusCode.Unavailable
-            && (
-                (node.View.Replication.WriteErrorFor(hasStandbyFlag) != StoreError.None && ServesKeys(call))
-                || HasMoved(call)
-            )
+            && ((!ClusterKeyspace.ServesWrites && ServesKeys(call)) || HasMoved(call))
         )
             call.Connection?.RequestClose("another cluster serves the client's requests");
     }

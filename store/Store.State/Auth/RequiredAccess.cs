@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.State.Leases;
-using Case = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Auth;
 
@@ -132,40 +131,6 @@ public sealed record RequiredAccess(AccessKind Kind)
 
     public static RequiredAccess ReadLeases(IEnumerable<LeaseId> leases) =>
         new(AccessKind.Keys) { Leases = [.. leases.Select(lease => new LeaseAccess(false, lease))] };
-
-    /// <summary>
-    /// Returns the access that a logged command requires, or <c>null</c> if no check is needed. Lease revocations,
-    /// lease grants, compactions and alarms are not checked if they have no user. Such commands were either issued by
-    /// the cluster itself or accepted while authentication was disabled.
-    /// </summary>
-    internal static RequiredAccess? For(Command command) =>
-        command.OperationCase switch
-        {
-            Case.Put => For(command.Put),
-            Case.DeleteRange => For(command.DeleteRange),
-            Case.Txn => For(command.Txn),
-            Case.Restore => For(command.Restore),
-            Case.LeaseRevoke when command.Username.Length > 0 => WriteLease(new(command.LeaseRevoke.ID)),
-            Case.LeaseGrant when command.Username.Length > 0 => Authenticated,
-            Case.Compaction when command.Username.Length > 0 => Compact,
-            Case.Alarm
-            or Case.Downgrade
-            or Case.Tenant
-            or Case.Trim
-            or Case.Replication when command.Username.Length > 0 => Administrative,
-            Case.AuthEnable
-            or Case.AuthDisable
-            or Case.UserAdd
-            or Case.UserChangePassword
-            or Case.UserDelete
-            or Case.UserGrantRole
-            or Case.UserRevokeRole
-            or Case.RoleAdd
-            or Case.RoleDelete
-            or Case.RoleGrantPermission
-            or Case.RoleRevokePermission => Administrative,
-            _ => null,
-        };
 
     static RequiredAccess Collect(Action<Accesses> collect)
     {

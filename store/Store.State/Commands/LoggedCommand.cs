@@ -17,13 +17,13 @@ public static class LoggedCommand
     /// </summary>
     /// <returns>
     /// The command, or <c>null</c> if the data is not a valid command in any software version. The result is the same
-    /// on every member.
+    /// on every member. It may reference <paramref name="data"/>.
     /// </returns>
     public static Command? TryRead(ReadOnlyMemory<byte> data)
     {
         try
         {
-            return Command.Parser.ParseFrom(data.Span);
+            return PutCommand.TryRead(data) ?? Command.Parser.ParseFrom(data.Span);
         }
         catch (InvalidProtocolBufferException)
         {
@@ -71,6 +71,7 @@ public static class LoggedCommand
             AuthRevision = command.AuthRevision,
             QuotaBytes = command.QuotaBytes,
             RetainHistory = command.RetainHistory,
+            SliceKeys = command.SliceKeys,
         };
         return command.CalculateSize() != known.CalculateSize();
     }
@@ -103,13 +104,6 @@ public static class LoggedCommand
         return false;
     }
 
-    /// <summary>
-    /// Returns whether a field number identifies an operation. Operation numbers form two contiguous ranges.
-    /// </summary>
     static bool IsOperation(ulong field) =>
-        field
-            is >= Command.PutFieldNumber
-                and <= Command.ClusterVersionFieldNumber
-                or >= Command.DivergenceFieldNumber
-                and <= Command.ReplicationFieldNumber;
+        field <= int.MaxValue && CommandTable.Find((Command.OperationOneofCase)field) is not null;
 }

@@ -1,14 +1,8 @@
-using System.Text;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
-using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Messages;
-using Store.State.Membership;
-using Store.State.Requests;
-using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Commands;
 
@@ -19,9 +13,6 @@ namespace Store.State.Commands;
 /// </summary>
 public static class ProposalCheck
 {
-    /// <summary>The maximum length of a version string, which is stored with a one-byte length prefix.</summary>
-    const int MaxVersionBytes = byte.MaxValue;
-
     /// <summary>
     /// A forwarded transaction may always contain this many operations, even if this member's --max-txn-ops is lower.
     /// The forwarding member may have a higher limit, and it also generates some transactions internally.
@@ -38,38 +29,17 @@ public static class ProposalCheck
             return "only the leader may propose membership changes";
         if (entry.Data.IsEmpty)
             return "the entry is empty";
-        if (PutCommand.TryRead(entry.Data.Span, out _, out _, out var put))
-            return Describe(RequestValidation.CheckPut(put));
         if (LoggedCommand.TryRead(entry.Data) is not { } command)
             return "the entry is not a valid command";
-        return command.OperationCase switch
-        {
-            Operation.None => "the command has no operation that this version supports",
-            Operation.LeaseCheckpoint
-            or Operation.ClusterVersion
-            or Operation.Divergence
-            or Operation.RevisionTime
-            or Operation.NextSlice
-            or Operation.Incarnation => $"only the leader may propose {command.OperationCase}",
-            _ when !IsApplicable(command) => $"the {command.OperationCase} command cannot be applied",
-            _ => Describe(Check(command, Math.Max(maxOperations, MinOperations))),
-        };
+        if (CommandTable.Find(command.OperationCase) is not { } type)
+            return "the command has no operation that this version supports";
+        if (type.IsLeaderOnly)
+            return $"only the leader may propose {type.Operation}";
+        if (!type.IsWellFormed(command))
+            return $"the {type.Operation} command cannot be applied";
+        var error = type.Validate(command, Math.Max(maxOperations, MinOperations));
+        return error == StoreError.None ? null : $"the request is invalid: {error}";
     }
-
-    /// <summary>
-    /// Returns whether the command is valid in at least one software version. The result must depend only on the
-    /// command's bytes, or members would diverge.
-    /// </summary>
-    internal static bool IsApplicable(Command command) =>
-        command.OperationCase switch
-        {
-            Operation.None => LoggedCommand.IsFromLaterVersion(command),
-            Operation.Txn => HasOperations(command.Txn),
-            Operation.MemberAttributes => command.MemberAttributes.Version is var version
-                && version.Length <= MaxVersionBytes
-                && Ascii.IsValid(version),
-            _ => true,
-        };
 
     /// <summary>
     /// Parses the context of a membership change, which identifies the member. Returns <c>null</c> if the context is
@@ -95,39 +65,4 @@ public static class ProposalCheck
         kind > ConfigChangeKind.Update || change.RequestId == 0 || change.Member is not { ID: not 0 }
             ? StoreError.MemberNotFound
             : StoreError.None;
-
-    static StoreError Check(Command command, int maxOperations) =>
-        command.OperationCase switch
-        {
-            Operation.Put => RequestValidation.CheckPut(command.Put),
-            Operation.DeleteRange => RequestValidation.CheckDeleteRange(command.DeleteRange),
-            Operation.Txn => RequestValidation.CheckTxn(command.Txn, maxOperations, isTranslated: true),
-            Operation.LeaseGrant when command.LeaseGrant is { ID: 0 } or { TTL: <= 0 } => StoreError.LeaseNotFound,
-            Operation.UserAdd => RequestValidation.CheckName(command.UserAdd.Name),
-            Operation.RoleAdd => RequestValidation.CheckName(command.RoleAdd.Name),
-            Operation.Downgrade when command.Downgrade.Version is { Length: > 0 } version => Downgrades.Normalize(
-                version
-            ) == version
-                ? StoreError.None
-                : StoreError.WrongDowngradeVersionFormat,
-            _ => StoreError.None,
-        };
-
-    static string? Describe(StoreError error) => error == StoreError.None ? null : $"the request is invalid: {error}";
-
-    static bool HasOperations(TxnRequest request) =>
-        AllHaveRequests(request.Success) && AllHaveRequests(request.Failure);
-
-    static bool AllHaveRequests(RepeatedField<RequestOp> operations)
-    {
-        foreach (var operation in operations)
-        {
-            if (
-                operation.RequestCase == RequestOp.RequestOneofCase.None
-                || (operation.RequestTxn is { } nested && !HasOperations(nested))
-            )
-                return false;
-        }
-        return true;
-    }
 }

@@ -15,6 +15,8 @@ public sealed record LinkState(uint Tenant, Link Link, ulong Sequence, LinkProgr
     /// <summary>Returns the replication lag in milliseconds, or 0 if the link is not following its source.</summary>
     public long LagMs(long nowMs) => Link.Stage == LinkStage.Following ? Math.Max(0, nowMs - Progress.SyncedTimeMs) : 0;
 
+    internal static LinkState New(uint tenant, Link link) => new(tenant, link, Sequence: 0, new LinkProgress());
+
     internal LinkState With(Action<Link> change)
     {
         var changed = Link.Clone();
@@ -50,37 +52,20 @@ public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDic
 
     public bool IsSuperseded => record.Fence is { SupersededBy.Count: > 0 };
 
-    /// <summary>The error for writes and linearizable reads, which only the primary serves.</summary>
-    public StoreError WriteError =>
-        Role switch
-        {
-            ClusterRole.Primary => StoreError.None,
-            ClusterRole.Fenced => StoreError.ClusterFenced,
-            _ => IsCopying ? StoreError.StandbyCopying : StoreError.NotPrimary,
-        };
-
-    /// <summary>
-    /// Returns <see cref="WriteError"/> for one member. A member that was started as a standby does not serve until its
-    /// cluster has been promoted, even if it has not reached its source or has data of its own.
-    /// </summary>
-    public StoreError WriteErrorFor(bool hasStandbyFlag) =>
-        hasStandbyFlag && Role == ClusterRole.Primary && Cluster is not { Link.WasPromoted: true }
-            ? StoreError.NotPrimary
-            : WriteError;
-
-    /// <summary>The error for serializable reads and watches.</summary>
-    public StoreError ReadError => WriteError is var error && error == StoreError.NotPrimary ? StoreError.None : error;
-
     /// <summary>
     /// Returns whether the client streams that were open in an earlier view must end. Streams survive a standby's
     /// planned promotion. They end when reads stop or the history is replaced, which a member that installs a snapshot
     /// may see only afterward.
     /// </summary>
-    public bool EndsStreamsOf(ReplicationView before) =>
-        (before.ReadError == StoreError.None && ReadError != StoreError.None)
-        || (before.WriteError == StoreError.None && WriteError != StoreError.None)
-        || before.Record.Generation != record.Generation
-        || record.Epochs.Skip(before.Record.Epochs.Count).Any(epoch => epoch.Forced);
+    public bool EndsStreamsOf(ReplicationView before)
+    {
+        var served = KeyspaceState.OfCluster(before);
+        var serves = KeyspaceState.OfCluster(this);
+        return (served.ServesLocalReads && !serves.ServesLocalReads)
+            || (served.ServesWrites && !serves.ServesWrites)
+            || before.Record.Generation != record.Generation
+            || record.Epochs.Skip(before.Record.Epochs.Count).Any(epoch => epoch.Forced);
+    }
 
     internal Revision AfterGap(Revision from)
     {

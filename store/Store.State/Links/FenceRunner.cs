@@ -12,13 +12,12 @@ namespace Store.State.Links;
 /// Applies the source's side of a switchover. A fence belongs to one attempt of one target, so two targets cannot both
 /// be promoted, and a delayed request of a canceled attempt has no effect.
 /// </summary>
-/// <param name="release">Restarts the leases of a tenant, or of the whole cluster for ID 0.</param>
 sealed class FenceRunner(
     MvccStore store,
     AuthTable auth,
     ClusterTable cluster,
     ReplicationTable table,
-    Action<uint> release
+    LeaseReplicator leases
 )
 {
     const int MaxCanceled = 64;
@@ -46,8 +45,8 @@ sealed class FenceRunner(
     {
         if (request.Attempt is not { } attempt)
             return StoreError.UnknownMethod;
-        // A standby's tenants are its primary's, which must receive the request instead.
-        if (request.Tenant != 0 && table.View.WriteError is not StoreError.None and var error)
+        // Tenants cannot be changed on a standby. The request must be sent to the primary.
+        if (request.Tenant != 0 && KeyspaceState.OfCluster(table.View).Writes is not StoreError.None and var error)
             return error;
         if (!Cancel(attempt))
             return StoreError.None;
@@ -56,7 +55,7 @@ sealed class FenceRunner(
         if (request.Tenant != 0 || !IsFencedFor(attempt))
             return StoreError.None;
         table.Change(record => record.Fence = null);
-        release(0);
+        leases.Release(tenant: 0);
         return StoreError.None;
     }
 
@@ -70,7 +69,7 @@ sealed class FenceRunner(
                 record.Since = auth.View.Revision + 1;
             })
         );
-        release(tenant.Id);
+        leases.Release(tenant.Id);
     }
 
     /// <summary>
@@ -102,7 +101,7 @@ sealed class FenceRunner(
 
     StoreError FenceTenant(uint id, Attempt attempt, LogIndex index)
     {
-        if (table.View.WriteError is not StoreError.None and var error)
+        if (KeyspaceState.OfCluster(table.View).Writes is not StoreError.None and var error)
             return error;
         if (auth.View.Tenants.Find(id) is not { } tenant)
             return StoreError.SourceChanged;

@@ -1,8 +1,6 @@
 using Store.Protocol.Replication;
-using Store.Protocol.Tenants;
 using Store.State.Auth;
 using Store.State.EtcdFormat;
-using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Quotas;
 using Store.State.Requests;
@@ -13,30 +11,28 @@ namespace Store.State.Links;
 /// Applies replicated leases. Leases have no revisions, so a batch lists those that its changes refer to, and a
 /// periodic complete list removes the revoked ones.
 /// </summary>
-sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth, ReplicationTable replication)
+sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth)
 {
+    List<LeaseInfo>? released;
+
     public static bool AreValid(ChangeBatch batch) =>
         batch.Leases.All(lease => lease is { Id: not 0, Ttl: >= 0 and <= RequestValidation.MaxLeaseTtlSeconds });
 
-    /// <summary>
-    /// Returns why a lease can neither expire nor be renewed: its owner is served by another cluster, or is about to
-    /// be.
-    /// </summary>
-    public StoreError HoldOf(LeaseInfo? lease) =>
-        replication.View.WriteError is not StoreError.None and var error ? error
-        : lease is { Tenant: not 0 }
-        && auth.View.Tenants.Find(lease.Tenant) is { State: TenantState.Receiving or TenantState.Moved }
-            ? StoreError.TenantUnavailable
-        : StoreError.None;
-
-    /// <summary>Gives held leases their full TTL, and returns them for the leader's lease clock.</summary>
+    /// <summary>Gives the leases of a keyspace their full TTL, because it serves leases again.</summary>
     /// <param name="tenant">A tenant ID, or 0 for all leases.</param>
-    public List<LeaseInfo> Release(uint tenant)
+    public void Release(uint tenant)
     {
-        var released = InScope(tenant);
+        released = InScope(tenant);
         foreach (var lease in released)
             leases.Checkpoint(lease.Id, 0);
-        return released;
+    }
+
+    /// <summary>Returns the leases that the current command has released, for the leader's lease clock.</summary>
+    public IReadOnlyList<LeaseInfo>? TakeReleased()
+    {
+        var taken = released;
+        released = null;
+        return taken;
     }
 
     public void Put(LeaseId id, long ttlSeconds, uint tenant)

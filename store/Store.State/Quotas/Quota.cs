@@ -66,6 +66,13 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
         justRejected = false;
     }
 
+    /// <summary>Forgets the rejected write if a command has cleared the alarm.</summary>
+    public void OnAlarmsChanged()
+    {
+        if (!cluster.View.IsFull)
+            RejectedCost = 0;
+    }
+
     /// <summary>
     /// Clears the alarm if there is enough free space for both the rejected write and a write of
     /// <paramref name="cost"/> bytes.

@@ -48,11 +48,8 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
         var estimate = request switch
         {
             TxnRequest txn => view.EstimateCost(txn, maxCost),
-            DeleteRangeRequest { RangeEnd.IsEmpty: false } delete => view.EstimateCost(
-                new Protocol.Replicated.Command { DeleteRange = delete },
-                maxCost: 0
-            ),
-            PutRequest put when copies => view.EstimateCost(new Protocol.Replicated.Command { Put = put }, maxCost),
+            DeleteRangeRequest { RangeEnd.IsEmpty: false } delete => view.EstimateCost(delete, maxCost: 0),
+            PutRequest put when copies => view.EstimateCost(put, maxCost),
             _ => default,
         };
         return new(

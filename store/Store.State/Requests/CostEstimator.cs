@@ -1,8 +1,6 @@
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.State.Mvcc;
-using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Requests;
 
@@ -40,15 +38,6 @@ public readonly record struct CommandCost(long ResponseCost, long Deletions, lon
 /// <param name="maxCost">The response cost, in bytes, above which the estimator stops counting.</param>
 readonly struct CostEstimator(RangeReader reader, long maxCost)
 {
-    public CommandCost Estimate(Command command) =>
-        command.OperationCase switch
-        {
-            Operation.Put => new(Estimate(command.Put), 0),
-            Operation.DeleteRange => Estimate(command.DeleteRange),
-            Operation.Txn => Estimate(command.Txn),
-            _ => default,
-        };
-
     /// <summary>
     /// Estimates the cost of a transaction. Both branches are considered because the branch is not chosen until the
     /// transaction is applied.
@@ -180,7 +169,7 @@ readonly struct CostEstimator(RangeReader reader, long maxCost)
             total += operations[i].RequestCase switch
             {
                 RequestOp.RequestOneofCase.RequestRange => Estimate(operations[i].RequestRange),
-                RequestOp.RequestOneofCase.RequestPut => new(Estimate(operations[i].RequestPut), 0),
+                RequestOp.RequestOneofCase.RequestPut => Estimate(operations[i].RequestPut),
                 RequestOp.RequestOneofCase.RequestDeleteRange => Estimate(operations[i].RequestDeleteRange),
                 RequestOp.RequestOneofCase.RequestTxn => Estimate(operations[i].RequestTxn),
                 _ => default,
@@ -191,10 +180,12 @@ readonly struct CostEstimator(RangeReader reader, long maxCost)
     /// <summary>
     /// Estimates the memory for a put. With ignore_value, a request of a few bytes copies an entire value.
     /// </summary>
-    long Estimate(PutRequest request) =>
-        request.PrevKv || request.IgnoreValue ? Estimate(new(request.Key.Span, []), reader.Current) : 0;
+    public CommandCost Estimate(PutRequest request) =>
+        request.PrevKv || request.IgnoreValue
+            ? new(Estimate(new KeyRange(request.Key.Span, []), reader.Current), Deletions: 0)
+            : default;
 
-    CommandCost Estimate(DeleteRangeRequest request)
+    public CommandCost Estimate(DeleteRangeRequest request)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         return new(

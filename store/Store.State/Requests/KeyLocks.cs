@@ -1,9 +1,7 @@
-using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.State.Leases;
 using Store.State.Mvcc;
-using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Requests;
 
@@ -28,7 +26,23 @@ sealed class KeyLocks(SlicedCommand sliced)
     public IncompleteRevision? Incomplete { get; } =
         sliced.Revision == 0 ? null : new(new(sliced.Revision), KeySpan.Of(sliced.Key, sliced.RangeEnd));
 
-    public bool Blocks(IndexNode index, KeyRange range)
+    public bool Blocks(IndexNode index, RangeRequest request) =>
+        (request.Revision <= 0 || request.Revision >= revision)
+        && Blocks(index, new KeyRange(request.Key.Span, request.RangeEnd.Span));
+
+    /// <summary>Returns whether a command must wait.</summary>
+    public bool Blocks(IndexNode index, LeaseTable leases, Footprint command) =>
+        command.NeedsCompleteState
+        || BlocksKeys(index, command)
+        || (revokedLease != 0 ? command.GrantedLease == revokedLease : HasLockedKey(leases, command.RevokedLease));
+
+    /// <summary>Returns whether a key that is compared, read or written is locked.</summary>
+    public bool BlocksKeys(IndexNode index, Footprint request) =>
+        request.Compares.Any(compare => Blocks(index, new KeyRange(compare.Key.Span, compare.RangeEnd.Span)))
+        || request.Reads.Any(read => Blocks(index, read))
+        || request.Writes.Any(write => Blocks(index, write.Range));
+
+    bool Blocks(IndexNode index, KeyRange range)
     {
         foreach (var span in spans)
             if (span.Overlaps(range))
@@ -36,56 +50,10 @@ sealed class KeyLocks(SlicedCommand sliced)
         return false;
     }
 
-    public bool Blocks(IndexNode index, RangeRequest request) =>
-        (request.Revision <= 0 || request.Revision >= revision)
-        && Blocks(index, new KeyRange(request.Key.Span, request.RangeEnd.Span));
-
-    /// <summary>Returns whether either branch of the transaction touches a locked key.</summary>
-    public bool Blocks(IndexNode index, TxnRequest txn) =>
-        txn.Compare.Any(compare => Blocks(index, new KeyRange(compare.Key.Span, compare.RangeEnd.Span)))
-        || Blocks(index, txn.Success)
-        || Blocks(index, txn.Failure);
-
-    /// <summary>
-    /// Returns whether a command must wait. That is the default for a new kind of command. For example, a compaction
-    /// must not pass the incomplete revision, and a new tenant could not measure its usage.
-    /// </summary>
-    public bool Blocks(IndexNode index, LeaseTable leases, Command command) =>
-        command.OperationCase switch
-        {
-            Operation.Put => Blocks(index, new KeyRange(command.Put.Key.Span, [])),
-            Operation.DeleteRange => Blocks(index, command.DeleteRange),
-            Operation.Txn => Blocks(index, command.Txn),
-            Operation.LeaseGrant => revokedLease != 0 && command.LeaseGrant.ID == revokedLease,
-            Operation.LeaseRevoke => revokedLease == 0
-                && leases.Find(new(command.LeaseRevoke.ID)) is { } lease
-                && spans.Any(span => lease.FirstFrom(span.From.ToByteArray()) is { } key && span.Contains(key)),
-            Operation.LeaseCheckpoint
-            or Operation.Alarm
-            or Operation.TokenGrant
-            or Operation.MemberAttributes
-            or Operation.ClusterVersion
-            or Operation.Divergence
-            or Operation.Downgrade
-            or Operation.DiskSpace
-            or Operation.RevisionTime
-            or Operation.Incarnation => false,
-            _ => true,
-        };
-
-    bool Blocks(IndexNode index, DeleteRangeRequest delete) =>
-        Blocks(index, new KeyRange(delete.Key.Span, delete.RangeEnd.Span));
-
-    bool Blocks(IndexNode index, RepeatedField<RequestOp> operations) =>
-        operations.Any(operation =>
-            operation.RequestCase switch
-            {
-                RequestOp.RequestOneofCase.RequestPut => Blocks(index, new KeyRange(operation.RequestPut.Key.Span, [])),
-                RequestOp.RequestOneofCase.RequestRange => Blocks(index, operation.RequestRange),
-                RequestOp.RequestOneofCase.RequestDeleteRange => Blocks(index, operation.RequestDeleteRange),
-                _ => Blocks(index, operation.RequestTxn),
-            }
-        );
+    bool HasLockedKey(LeaseTable leases, long id) =>
+        id != 0
+        && leases.Find(new LeaseId(id)) is { } lease
+        && spans.Any(span => lease.FirstFrom(span.From.ToByteArray()) is { } key && span.Contains(key));
 
     bool WillDelete(KeyEntry? entry) =>
         entry is { Tombstone: false } live

@@ -1,8 +1,7 @@
 using System.Text;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
-using Store.State.Leases;
 using Store.State.Mvcc;
+using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State.Requests;
@@ -35,12 +34,7 @@ public static class RequestValidation
     /// <summary>
     /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.
     /// </summary>
-    public static StoreError CheckPut(PutRequest request) => CheckPut(PutFields.From(request));
-
-    /// <summary>
-    /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.
-    /// </summary>
-    public static StoreError CheckPut(in PutFields request) =>
+    public static StoreError CheckPut(PutRequest request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided
         : request.IgnoreValue && !request.Value.IsEmpty ? StoreError.ValueProvided
         : request.IgnoreLease && request.Lease != 0 ? StoreError.LeaseProvided
@@ -94,10 +88,13 @@ public static class RequestValidation
     static long CountNested(RequestOp operation) => operation.RequestTxn is { } nested ? CountOperations(nested) : 0;
 
     /// <summary>
-    /// Returns whether every operation in both branches is a range request. Such a transaction can be served without a
-    /// log entry. A nested transaction does not count as a range request.
+    /// Returns whether the transaction only reads, in every branch and at every depth. Such a transaction is served
+    /// without a log entry, and its permissions are checked as those of a read.
     /// </summary>
-    public static bool IsReadOnly(TxnRequest request) => request.Success.All(IsRange) && request.Failure.All(IsRange);
+    public static bool IsReadOnly(TxnRequest request) => request.Success.All(IsRead) && request.Failure.All(IsRead);
+
+    static bool IsRead(RequestOp operation) =>
+        operation.RequestTxn is { } nested ? IsReadOnly(nested) : IsRange(operation);
 
     /// <summary>
     /// Returns whether the transaction contains only serializable ranges and can be served without contacting the
@@ -158,19 +155,5 @@ public static class RequestValidation
             RequestOp.RequestOneofCase.RequestDeleteRange => CheckDeleteRange(operation.RequestDeleteRange),
             RequestOp.RequestOneofCase.RequestTxn => CheckOperations(operation.RequestTxn, maxOperations),
             _ => StoreError.KeyNotFound,
-        };
-
-    /// <summary>
-    /// Returns the maximum number of quota bytes that the command needs, or zero if it cannot add data.
-    /// </summary>
-    public static long QuotaCost(Command command) =>
-        command.OperationCase switch
-        {
-            Command.OperationOneofCase.Put => QuotaCost(command.Put),
-            Command.OperationOneofCase.Txn => QuotaCost(command.Txn),
-            Command.OperationOneofCase.LeaseGrant => LeaseTable.Cost,
-            Command.OperationOneofCase.Tenant when command.Tenant.Batch is { } batch => batch.Puts.Sum(QuotaCost)
-                + batch.Leases.Count * (long)LeaseTable.Cost,
-            _ => 0,
         };
 }

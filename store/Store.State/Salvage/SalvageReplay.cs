@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Store.Raft.Log;
-using Store.State.Commands;
 using Store.State.Mvcc;
+using Store.State.Requests;
 using Store.State.StateMachines;
 using Store.State.Views;
 
@@ -34,33 +34,31 @@ sealed class SalvageReplay(StateMachine state)
         var error = State.Apply(renumbered, static _ => false)[0].Error;
         if (IsExact)
             return;
-        var writes = WritesOf(entry);
-        if (writes.Ranges.Count == 0)
+        var footprint = State.FootprintOf(entry);
+        if (footprint.Writes.Count == 0)
             return;
         // An inexact state might originally have locked other keys, so the command is not left incomplete.
         State.FinishSlices();
-        if (error == StoreError.None && !writes.IsConditional)
-            writes.Ranges.ForEach(Verify);
+        if (error == StoreError.None && !footprint.IsConditional)
+            foreach (var written in footprint.Writes)
+                Verify(written);
         else
-            Unverified.UnionWith(KeysOf(writes, before).Concat(KeysOf(writes, State.View)));
+            Unverified.UnionWith(KeysOf(footprint, before).Concat(KeysOf(footprint, State.View)));
     }
 
     /// <summary>Skips an entry that is too damaged to apply, and marks its keys as unverified.</summary>
-    public void Skip(Entry damaged) => Unverified.UnionWith(KeysOf(WritesOf(damaged), State.View));
+    public void Skip(Entry damaged) => Unverified.UnionWith(KeysOf(State.FootprintOf(damaged), State.View));
 
-    CommandWrites WritesOf(Entry entry) =>
-        new(entry.Kind == EntryKind.Normal ? LoggedCommand.TryRead(entry.Data) : null, State.View.Auth.Tenants);
-
-    void Verify((ByteString Key, ByteString End) range)
+    void Verify(KeyOrRange range)
     {
         if (range.End.IsEmpty)
             Unverified.Remove(range.Key);
         else
-            Unverified.RemoveWhere(key => new KeyRange(range.Key.Span, range.End.Span).Contains(key.Span));
+            Unverified.RemoveWhere(key => range.Range.Contains(key.Span));
     }
 
-    static IEnumerable<ByteString> KeysOf(CommandWrites writes, StateView view) =>
-        writes.Ranges.SelectMany(range => range.End.IsEmpty ? [range.Key] : KeysIn(view, range.Key, range.End));
+    static IEnumerable<ByteString> KeysOf(Footprint footprint, StateView view) =>
+        footprint.Writes.SelectMany(range => range.End.IsEmpty ? [range.Key] : KeysIn(view, range.Key, range.End));
 
     static IEnumerable<ByteString> KeysIn(StateView view, ByteString key, ByteString end) =>
         view.Range(

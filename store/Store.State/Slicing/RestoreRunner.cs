@@ -13,7 +13,7 @@ namespace Store.State.Slicing;
 /// Applies a restore atomically in a single revision. A large restore makes two passes in slices: the first only plans,
 /// because a restore that fails must not take a revision, and the second writes.
 /// </summary>
-sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, TenantQuota tenantQuota)
+sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQuota tenantQuota)
 {
     /// <summary>The number of keys after which the size of a slice is checked. Each can have large values.</summary>
     const int PageKeys = 8;
@@ -84,7 +84,7 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, Tenant
         var command = sliced.Command;
         var plan = NextSlice(sliced, sliced.Totals, out keys);
         sliced.Cost += plan.Cost;
-        if (auth.Enabled && !auth.CanRestore(command, keys.Select(key => key.Key.Entry.Key)))
+        if (auth.View.Enabled && !MayRestore(command.Username, keys))
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
@@ -95,6 +95,13 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, Tenant
             : StoreError.None;
         return error == StoreError.None ? quota.Admit(sliced.Cost, command.QuotaBytes) : error;
     }
+
+    bool MayRestore(string username, List<RestoredKey> keys) =>
+        auth.View.Users.TryGetValue(username, out var user)
+        && (
+            user.IsRoot
+            || Authorization.CanRestore(auth.View.PermissionsOf(user), keys.Select(key => key.Key.Entry.Key))
+        );
 
     void WriteSlice(SlicedCommand sliced)
     {

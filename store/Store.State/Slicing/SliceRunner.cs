@@ -7,7 +7,6 @@ using Store.State.Leases;
 using Store.State.Mvcc;
 using Store.State.Requests;
 using Store.State.Writes;
-using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Slicing;
 
@@ -41,6 +40,9 @@ sealed class SliceRunner(
 
     public bool IsRunning => running is not null;
 
+    /// <summary>Whether the current log entry must call <see cref="Next"/>.</summary>
+    public bool IsDue { get; private set; }
+
     /// <summary>
     /// Loads the running command. The key index must be restored afterward, to attach a lease's keys.
     /// </summary>
@@ -54,25 +56,8 @@ sealed class SliceRunner(
             leases.Revoking = new(new(revoke.ID), 0, 0);
     }
 
-    public bool Blocks(Command command) =>
-        Locks is { } locks
-        && (
-            command.Replication is not null || locks.Blocks(store.Reader.Root, leases, command) || DeletesMany(command)
-        );
-
-    /// <summary>
-    /// Returns whether a deletion, transaction or revocation may delete more keys than fit into a slice.
-    /// </summary>
-    public bool DeletesMany(Command command) =>
-        command.SliceKeys > 0
-        && command.SliceKeys
-            < command.OperationCase switch
-            {
-                Operation.DeleteRange => DeferredDeletions.Count(store.Reader, command.DeleteRange),
-                Operation.Txn => DeferredDeletions.Count(store.Reader, command.Txn),
-                Operation.LeaseRevoke => leases.Find(new(command.LeaseRevoke.ID))?.KeyCount ?? 0,
-                _ => 0,
-            };
+    /// <summary>Makes the current log entry apply the next slice, if a command is running.</summary>
+    public void RequestNext() => IsDue = IsRunning;
 
     public StoreError StartDeletion(Command command, Tenant? tenant, out IMessage? response)
     {
@@ -131,6 +116,7 @@ sealed class SliceRunner(
     public SliceResult Next(Func<ulong, bool> isAwaited)
     {
         var sliced = running!;
+        IsDue = false;
         responseLimit.Resume(pending?.Limit ?? default, pending is not null && isAwaited(sliced.Command.RequestId));
         var error = StoreError.None;
         if (sliced.Command.Restore is not null)
@@ -164,7 +150,9 @@ sealed class SliceRunner(
             ? KeySpan.Of(restore.Key, restore.RangeEnd)
             : sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd)).Aggregate(KeySpan.Around);
         (sliced.Key, sliced.RangeEnd) = (keys.From, keys.RangeEnd);
-        (running, pending) = (sliced, response);
+        running = sliced;
+        pending = response;
+        IsDue = true;
         pending?.Limit = responseLimit.Suspend();
     }
 

@@ -1,12 +1,10 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
-using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.Raft.Membership;
-using Store.State.Auth;
 using Store.State.Commands;
 using Store.State.Engine;
 using Store.State.Integrity;
@@ -21,56 +19,12 @@ using Store.State.Views;
 
 namespace Store.State.StateMachines;
 
-public sealed record StateOptions
-{
-    /// <summary>
-    /// The size of the in-memory cache of current values, in bytes. Other values are read from the engine.
-    /// </summary>
-    public long ValueCacheBytes { get; init; } = 40 << 20;
-
-    /// <summary>The size of the in-memory buffer of recent events for watchers, in bytes.</summary>
-    public long EventTailBytes { get; init; } = 8 << 20;
-
-    /// <summary>
-    /// The maximum number of bytes of changes to buffer in memory. A command that exceeds this size is written to the
-    /// engine in parts before it completes.
-    /// </summary>
-    public long MaxBatchBytes { get; init; } = 4 << 20;
-
-    /// <summary>
-    /// The number of key changes above which a command that this member proposes is applied in slices of that size, or
-    /// zero to apply every command at once. See <see cref="SliceRunner"/>.
-    /// </summary>
-    public uint SliceKeys { get; init; }
-
-    /// <summary>The quota on live bytes. Zero or a negative value disables the quota.</summary>
-    public long QuotaBytes { get; init; } = 2L << 30;
-
-    /// <summary>
-    /// The limit for <see cref="StateView.ResidentBytes"/>. Commands that would exceed it are rejected before they are
-    /// proposed.
-    /// </summary>
-    public long MaxResidentBytes { get; init; } = long.MaxValue / 2;
-
-    /// <summary>The maximum memory for the response to one command, in bytes.</summary>
-    public long MaxResponseBytes { get; init; } = 128 << 20;
-
-    /// <summary>The minimum lease TTL in seconds, which is 1.5 election timeouts rounded up.</summary>
-    public long MinLeaseTtlSeconds { get; init; } = 2;
-
-    /// <summary>
-    /// Whether the compactions that this member proposes retain their history. If so, the leader must propose
-    /// <see cref="TrimHistory"/> commands to remove it.
-    /// </summary>
-    public bool RetainsHistory { get; init; }
-}
-
 /// <summary>
 /// The replicated state machine, which applies committed entries in order and publishes immutable views of the result.
 /// It is deterministic: the same entries produce the same rows, responses and hashes on every member, regardless of the
 /// member's options. The class is not thread-safe, but its views can be read from any thread.
 /// </summary>
-public sealed partial class StateMachine
+public sealed class StateMachine
 {
     /// <summary>
     /// The number of retained bytes that count as one change toward the batch limit. A log entry of a few bytes can
@@ -83,25 +37,21 @@ public sealed partial class StateMachine
     readonly StateOptions options;
     readonly AppliedBatch batch = new();
     readonly ResponseMemoryLimit responses;
+    readonly ProposalSettings settings;
     readonly HashHistory hashHistory = new();
 
     // The remaining fields are replaced when a standby discards its data.
     volatile ViewSources published;
-    MvccStore store;
+    AppliedState state;
     Compactor compactor;
-    LeaseTable leases;
-    ClusterTable cluster;
-    AuthTable auth;
-    UsageTable usage;
-    ReplicationTable replication;
-    Quota quota;
-    RevisionTimeWriter times;
     CommandApplier commands;
 
     StateMachine(IKeyValueEngine engine, StateOptions options)
     {
-        (this.engine, this.options) = (engine, options);
-        responses = new(options.MaxResponseBytes);
+        this.engine = engine;
+        this.options = options;
+        responses = new ResponseMemoryLimit(options.MaxResponseBytes);
+        settings = new ProposalSettings(options.SliceKeys, options.MinLeaseTtlSeconds, LeaseId.None, RetainsHistory);
         Load(CreateSources());
     }
 
@@ -120,7 +70,7 @@ public sealed partial class StateMachine
     public Term AppliedTerm { get; private set; }
 
     /// <summary>The Raft membership configuration as of <see cref="Applied"/>. It is empty in a new state.</summary>
-    public MembershipConfig Config => cluster.Config;
+    public MembershipConfig Config => state.Cluster.Config;
 
     /// <summary>The latest view, which is replaced atomically after each <see cref="Apply"/>.</summary>
     public StateView View => published.Latest;
@@ -129,13 +79,13 @@ public sealed partial class StateMachine
     /// The leases, ordered by ID. Like <see cref="FindLease"/>, this property is safe only on the thread that calls
     /// <see cref="Apply"/>.
     /// </summary>
-    public IEnumerable<LeaseInfo> Leases => leases.All;
+    public IEnumerable<LeaseInfo> Leases => state.Leases.All;
 
     /// <inheritdoc cref="IKeyValueEngine.IsCorrupt"/>
     public bool IsCorrupt => engine.IsCorrupt;
 
     /// <summary>The current size of the value cache, in bytes.</summary>
-    public long CachedBytes => store.CachedBytes;
+    public long CachedBytes => state.Store.CachedBytes;
 
     /// <summary>
     /// Evicts all but the newest events from memory. Watchers read older events from the engine. This method is safe
@@ -150,18 +100,26 @@ public sealed partial class StateMachine
     public ulong? HashAt(LogIndex index) => hashHistory.At(index);
 
     /// <summary>The latest revision that has a recorded timestamp.</summary>
-    public TimedRevision? LatestTimedRevision => times.Newest;
+    public TimedRevision? LatestTimedRevision => state.Times.Newest;
 
     /// <inheritdoc cref="LeaseTable.From"/>
-    internal IEnumerable<LeaseInfo> LeasesFrom(LeaseId first) => leases.From(first);
+    internal IEnumerable<LeaseInfo> LeasesFrom(LeaseId first) => state.Leases.From(first);
 
-    public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
+    public LeaseInfo? FindLease(LeaseId id) => state.Leases.Find(id);
 
-    /// <inheritdoc cref="LeaseReplicator.HoldOf"/>
-    internal StoreError HoldOf(LeaseInfo? lease) => commands.Replication.Leases.HoldOf(lease);
+    /// <summary>Returns why a lease can be neither renewed nor expired. See <see cref="KeyspaceState.Leases"/>.</summary>
+    internal StoreError HoldOf(LeaseInfo? lease) => state.KeyspaceStateOf(lease?.Tenant ?? 0).Leases;
+
+    /// <summary>Returns the keys and leases that an entry may read or write in the current state.</summary>
+    internal Footprint FootprintOf(Entry entry) =>
+        entry.Kind == EntryKind.Normal
+        && LoggedCommand.TryRead(entry.Data) is { } command
+        && CommandTable.Find(command.OperationCase) is { } type
+            ? type.Footprint(state, command)
+            : Footprint.None;
 
     /// <inheritdoc cref="LeaseTable.OwnedBy"/>
-    public IReadOnlyCollection<LeaseId> LeasesOf(uint tenant) => leases.OwnedBy(tenant);
+    public IReadOnlyCollection<LeaseId> LeasesOf(uint tenant) => state.Leases.OwnedBy(tenant);
 
     /// <summary>
     /// Returns whether the encoded command would grow a state that has already reached its memory limit.
@@ -177,15 +135,18 @@ public sealed partial class StateMachine
         // A tenant may not use more memory than remains free, so no tenant can fill the state for the others.
         var used = View.ResidentBytes - View.HistoryBytes - tolerance;
         var tenantLimit = StatePressure.MaxEntriesBytes(options.MaxResidentBytes) - used;
-        var limitsTenants = used > tenantLimit && !auth.View.Tenants.All.IsEmpty;
+        var limitsTenants = used > tenantLimit && !state.Auth.View.Tenants.All.IsEmpty;
         if ((hasCapacity && !limitsTenants) || LoggedCommand.TryRead(command) is not { } decoded)
             return false;
         if (
             hasCapacity
-            && (auth.View.TenantOf(decoded.Username) is not { } tenant || usage[tenant.Id].ResidentBytes <= tenantLimit)
+            && (
+                state.Auth.View.TenantOf(decoded.Username) is not { } tenant
+                || state.Usage[tenant.Id].ResidentBytes <= tenantLimit
+            )
         )
             return false;
-        return new StateGrowth(store).Classify(decoded) is var growth
+        return CommandTable.Find(decoded.OperationCase)?.Growth(state.Store, decoded) is { } growth
             && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
     }
 
@@ -198,16 +159,7 @@ public sealed partial class StateMachine
     public void PrepareProposal(Command command, LeaseId leaseId)
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
-        if (MayChangeManyKeys(command))
-            command.SliceKeys = options.SliceKeys;
-        if (command.Compaction is not null || command.Replication?.Step is not null)
-            command.RetainHistory =
-                options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
-        if (command.LeaseGrant is not { } grant)
-            return;
-        grant.TTL = Math.Max(grant.TTL, options.MinLeaseTtlSeconds);
-        if (grant.ID == 0)
-            grant.ID = leaseId.Value;
+        CommandTable.Find(command.OperationCase)?.Prepare(command, settings with { NewLeaseId = leaseId });
     }
 
     /// <summary>
@@ -230,10 +182,11 @@ public sealed partial class StateMachine
     )
     {
         isAwaited ??= static _ => true;
-        store.RefreshCache();
+        state.Store.RefreshCache();
         var results = new List<ApplyResult>(entries.Count);
-        (commands.Operations, commands.HasSliced) = (0, false);
-        var (indexed, reservedBefore) = (store.RowsIndexed, responses.TotalReserved);
+        commands.BeginBatch();
+        var indexed = state.Store.RowsIndexed;
+        var reservedBefore = responses.TotalReserved;
         foreach (var entry in entries)
         {
             if (entry.Index <= Applied)
@@ -241,20 +194,21 @@ public sealed partial class StateMachine
             // Use the larger size instead of the sum, because the batch and the change list reference the same rows.
             // Only the change list retains rows that have already been written to the engine.
             var retained =
-                Math.Max(batch.Writes.SizeBytes, store.ChangeBytes) + responses.TotalReserved - reservedBefore;
-            if (commands.HasSliced || store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
+                Math.Max(batch.Writes.SizeBytes, state.Store.ChangeBytes) + responses.TotalReserved - reservedBefore;
+            if (commands.HasSliced || state.Store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
                 break;
             Invariant.Require(entry.Index == Applied.Next);
             results.Add(commands.Run(entry, isAwaited));
-            (Applied, AppliedTerm) = (entry.Index, entry.Term);
+            Applied = entry.Index;
+            AppliedTerm = entry.Term;
             hashHistory.Add(Applied, batch.Hash);
-            if (commands.Replication.MustReset)
+            if (state.LinkSteps.MustReset)
                 break;
         }
         LastApplied = new(entries.Count > 0 ? entries[0] : null, results.Count, commands.Operations);
         if (results.Count == 0)
             return results;
-        if (commands.Replication.MustReset)
+        if (state.LinkSteps.MustReset)
             Reset();
         Write();
         Publish();
@@ -262,7 +216,7 @@ public sealed partial class StateMachine
     }
 
     /// <summary>Whether a command is being applied in slices, for which the leader must propose more entries.</summary>
-    public bool IsSlicing => commands.Slices.IsRunning;
+    public bool IsSlicing => state.Slices.IsRunning;
 
     /// <summary>
     /// Completes the sliced command, if there is one, with entries that are not in the Raft log. Use this method only
@@ -304,11 +258,11 @@ public sealed partial class StateMachine
     /// </param>
     public bool CompactBatch(int maxRows, Revision? upTo = null)
     {
-        store.RefreshCache();
+        state.Store.RefreshCache();
         var last = upTo?.Value ?? long.MaxValue;
         if (!compactor.IsIdle && !compactor.CanStep(last))
             return false;
-        store.ForgetCompactions();
+        state.Store.ForgetCompactions();
         if (compactor.IsIdle)
             return false;
         compactor.Step(maxRows, last);
@@ -316,107 +270,134 @@ public sealed partial class StateMachine
         return compactor.CanStep(last);
     }
 
-    static bool MayChangeManyKeys(Command command) =>
-        command.Txn is { } txn
-            ? DeletesRange(txn.Success) || DeletesRange(txn.Failure)
-            : command is { DeleteRange.RangeEnd.IsEmpty: false } or { LeaseRevoke: not null } or { Restore: not null };
+    /// <summary>
+    /// Replaces this state with <paramref name="next"/>, after which this state's engine may be closed. Readers that
+    /// find the engine closed retry against the new state.
+    /// </summary>
+    public void ReplaceWith(StateMachine next) => published.ReplaceWith(next.published);
 
-    static bool DeletesRange(RepeatedField<RequestOp> operations)
-    {
-        for (var i = 0; i < operations.Count; i++)
-            if (
-                operations[i].RequestDeleteRange is { RangeEnd.IsEmpty: false }
-                || (operations[i].RequestTxn is { } txn && (DeletesRange(txn.Success) || DeletesRange(txn.Failure)))
-            )
-                return true;
-        return false;
-    }
+    bool RetainsHistory() => options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
 
     ViewSources CreateSources() => new(engine, options.EventTailBytes, options.ValueCacheBytes);
 
-    [MemberNotNull(nameof(published), nameof(store), nameof(compactor), nameof(leases), nameof(cluster), nameof(auth))]
-    [MemberNotNull(nameof(usage), nameof(replication), nameof(quota), nameof(times), nameof(commands))]
+    [MemberNotNull(nameof(published), nameof(state), nameof(compactor), nameof(commands))]
     void Load(ViewSources sources)
     {
         published = sources;
-        auth = new(batch);
-        usage = new(batch, auth);
-        store = new(sources, batch, usage.Record, options.MaxBatchBytes);
-        compactor = new(sources, store);
-        leases = new(batch);
-        cluster = new(batch);
-        replication = new(batch);
-        quota = new(store, leases, cluster);
-        times = new(batch, engine);
-        commands = new(batch, new(store, leases, cluster, auth, usage, replication), quota, times, responses);
+        state = new AppliedState(engine, sources, batch, responses, options.MaxBatchBytes);
+        compactor = new Compactor(sources, state.Store);
+        commands = new CommandApplier(state, responses);
         Restore();
+    }
+
+    /// <summary>
+    /// Writes the current batch together with the deletion of all data, and reopens the state, when a standby begins to
+    /// copy its source. Users stay until the copy replaces them, so that authentication is never disabled in between.
+    /// </summary>
+    void Reset()
+    {
+        var empty = StateMetadata.New with
+        {
+            Index = Applied.Value,
+            Term = AppliedTerm.Value,
+            RejectedCost = state.Quota.RejectedCost,
+            Hash = batch.Hash,
+        };
+        // Readers must have a state to retry with before the rows of their views disappear.
+        var next = CreateSources();
+        var never = RevisionMap.Uniform(RevisionMap.Never);
+        next.Latest = new StateView(next, new KeyIndex().Freeze(), empty, never, state.Cluster.View, state.Auth.View)
+        {
+            HistoryFloors = never,
+            Usage = ImmutableDictionary<uint, KeyspaceUsage>.Empty,
+            Replication = state.Links.View,
+        };
+        published.ReplaceWith(next);
+        published.Engine.Revoke();
+
+        var afterAllRows = new RowId(new Revision(long.MaxValue), 0);
+        batch.Writes.DeleteRange(Table.Revisions, Row.EngineKey(RowId.None), Row.EngineKey(afterAllRows));
+        foreach (var kind in MetaKeys.Data)
+            batch.Writes.DeleteRange(Table.Meta, kind, MetaKeys.EndOf(kind));
+        WriteBatch(empty);
+        Load(next);
     }
 
     void Restore()
     {
-        cluster.Restore(engine);
-        replication.Restore(engine);
-        auth.Restore(engine);
-        leases.Restore(engine);
-        commands.Slices.Restore(engine);
+        state.Cluster.Restore(engine);
+        state.Links.Restore(engine);
+        state.Auth.Restore(engine);
+        state.Leases.Restore(engine);
+        state.Slices.Restore(engine);
         compactor.Restore();
-        var state = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
-        (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
-        batch.Hash = state.Hash;
-        hashHistory.Add(Applied, state.Hash);
-        times.Restore(new(state.Revision));
-        quota.RejectedCost = state.RejectedCost;
-        store.Restore(state, compactor.DeletedUpTo, replication.View.Record.Generation, AttachKey);
+        var stored = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
+        Applied = new LogIndex(stored.Index);
+        AppliedTerm = new Term(stored.Term);
+        batch.Hash = stored.Hash;
+        hashHistory.Add(Applied, stored.Hash);
+        state.Times.Restore(new(stored.Revision));
+        state.Quota.RejectedCost = stored.RejectedCost;
+        state.Store.Restore(stored, compactor.DeletedUpTo, state.Links.View.Record.Generation, AttachKey);
         compactor.RestoreSpans();
-        usage.Restore(engine, store.Reader.Root, leases);
+        state.Usage.Restore(engine, state.Store.Reader.Root, state.Leases);
         Publish();
 
-        void AttachKey(long lease, byte[] key) => leases.Attach(new LeaseId(lease), key);
+        void AttachKey(long lease, byte[] key) => state.Leases.Attach(new LeaseId(lease), key);
     }
 
-    StateMetadata State =>
+    StateMetadata Metadata =>
         new(
             Applied.Value,
             AppliedTerm.Value,
-            store.Revision,
-            store.Floors.Lowest,
-            store.Space,
-            quota.RejectedCost,
+            state.Store.Revision,
+            state.Store.Floors.Lowest,
+            state.Store.Space,
+            state.Quota.RejectedCost,
             batch.Hash
         );
 
     void Write()
     {
-        usage.Save();
-        batch.Writes.Put(
-            Table.Meta,
-            MetaKeys.Applied,
-            State.Encode(StateFormat.ForClusterVersion(ClusterVersions.Parse(cluster.View.Version)))
-        );
+        state.Usage.Save();
+        WriteBatch(Metadata);
+        state.Store.OnBatchWritten();
+        state.Times.OnBatchWritten();
+    }
+
+    void WriteBatch(StateMetadata metadata)
+    {
+        var format = StateFormat.ForClusterVersion(ClusterVersions.Parse(state.Cluster.View.Version));
+        batch.Writes.Put(Table.Meta, MetaKeys.Applied, metadata.Encode(format));
         engine.Write(batch.Writes);
         batch.Writes.Clear();
-        store.OnBatchWritten();
-        times.OnBatchWritten();
     }
 
     void Publish() =>
-        published.Latest = new(published, store.Freeze(), State, store.Points, cluster.View, auth.View)
+        published.Latest = new(
+            published,
+            state.Store.Freeze(),
+            Metadata,
+            state.Store.Points,
+            state.Cluster.View,
+            state.Auth.View
+        )
         {
-            HistoryFloors = store.Floors,
-            Locks = commands.Slices.Locks is { Incomplete: not null } locks ? locks : null,
-            Usage = usage.Saved,
-            Replication = replication.View,
-            LeaseDigest = leases.Digest,
-            Compactions = store.Compactions,
-            RowsIndexed = store.RowsIndexed,
-            BytesIndexed = store.BytesIndexed,
-            SavedIndexRevision = new(store.SavedIndexRevision),
-            TotalPutBytes = store.TotalPutBytes,
-            LeaseCount = leases.Count,
-            LargeLeases = leases.LargeLeases,
-            LiveBytes = quota.LiveBytes,
-            ResidentBytes = ResidentCost.Total(store.ResidentBytes, leases.Count, auth.View.Bytes),
-            HistoryBytes = store.HistoryBytes,
+            HistoryFloors = state.Store.Floors,
+            Locks = state.Slices.Locks is { Incomplete: not null } locks ? locks : null,
+            Usage = state.Usage.Saved,
+            Replication = state.Links.View,
+            LeaseDigest = state.Leases.Digest,
+            Compactions = state.Store.Compactions,
+            RowsIndexed = state.Store.RowsIndexed,
+            BytesIndexed = state.Store.BytesIndexed,
+            SavedIndexRevision = new(state.Store.SavedIndexRevision),
+            TotalPutBytes = state.Store.TotalPutBytes,
+            LeaseCount = state.Leases.Count,
+            LargeLeases = state.Leases.LargeLeases,
+            LiveBytes = state.Quota.LiveBytes,
+            ResidentBytes = ResidentCost.Total(state.Store.ResidentBytes, state.Leases.Count, state.Auth.View.Bytes),
+            HistoryBytes = state.Store.HistoryBytes,
             IsCompacting = IsCompacting,
         };
 }

@@ -5,7 +5,6 @@ using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using static Store.State.Auth.RolePrefixes;
-using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State.Tenants;
 
@@ -18,6 +17,9 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
     TenantDirectory Tenants => auth.View.Tenants;
 
     bool IsEnabled => Tenants.Catalog.Settings?.RoleTenants == true;
+
+    /// <summary>Whether authentication must stay enabled, because tenants depend on it.</summary>
+    public bool RequiresAuth => !Tenants.All.IsEmpty || IsEnabled;
 
     public StoreError Configure(TenantSettings change, ByteString seed)
     {
@@ -37,25 +39,27 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         return StoreError.None;
     }
 
-    /// <summary>Checks that a user or role command keeps every tenant isolated.</summary>
-    public StoreError Check(Command command) =>
-        command.OperationCase switch
-        {
-            Operation.AuthDisable when !Tenants.All.IsEmpty || IsEnabled => StoreError.TenantsRequireAuth,
-            Operation.UserGrantRole => CheckGrant(command.UserGrantRole.User, command.UserGrantRole.Role),
-            _ when RoleOf(command) is { } name && auth.View.Roles.TryGetValue(name, out var role) => CheckChange(
-                command,
-                role
-            ),
-            _ => StoreError.None,
-        };
+    /// <summary>Checks that a user may be granted a role without breaking the isolation of a tenant.</summary>
+    public StoreError CheckGrant(string user, string role) =>
+        role == AuthView.Root && auth.View.TenantOf(user) is not null ? StoreError.TenantUserIsRoot
+        : Tenants.WithRole(role) is { } tenant ? tenants.CheckUser(user, tenant)
+        : StoreError.None;
 
-    /// <summary>Creates or removes the tenant of the role that a successful command has changed.</summary>
-    /// <param name="before">The users and roles before the command.</param>
-    public void OnApplied(Command command, AuthView before)
+    /// <summary>
+    /// Deletes a role or changes its permissions if every tenant stays isolated, and then creates or removes the role's
+    /// tenant.
+    /// </summary>
+    /// <param name="change">Applies the command to the role.</param>
+    public StoreError ChangeRole(Command command, Func<StoreError> change)
     {
-        if (RoleOf(command) is { } role)
-            Synchronize(role, before);
+        var before = auth.View;
+        var name = RoleOf(command)!;
+        var error = before.Roles.TryGetValue(name, out var role) ? CheckChange(command, role) : StoreError.None;
+        if (error == StoreError.None)
+            error = change();
+        if (error == StoreError.None)
+            Synchronize(name, before);
+        return error;
     }
 
     void Synchronize(string role, AuthView before)
@@ -67,11 +71,6 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         else if (tenant is { IsRoleTenant: true } && prefix is null)
             tenants.Remove(tenant, before);
     }
-
-    StoreError CheckGrant(string user, string role) =>
-        role == AuthView.Root && auth.View.TenantOf(user) is not null ? StoreError.TenantUserIsRoot
-        : Tenants.WithRole(role) is { } tenant ? tenants.CheckUser(user, tenant)
-        : StoreError.None;
 
     StoreError CheckChange(Command command, AuthRole role)
     {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
 using Store.State.Engine;
@@ -131,6 +130,14 @@ public sealed class StateView
 
     public ReplicationView Replication { get; internal init; } = ReplicationView.Empty;
 
+    /// <summary>Returns what the keyspace of a tenant serves, or that of the cluster for ID 0.</summary>
+    /// <param name="hasStandbyFlag">Whether the member was started with <c>--standby-of</c>.</param>
+    public KeyspaceState KeyspaceStateOf(uint tenant, bool hasStandbyFlag = false) =>
+        KeyspaceState.Of(Replication, Auth.Tenants, tenant, hasStandbyFlag);
+
+    /// <summary>What the cluster's keyspace serves.</summary>
+    public KeyspaceState ClusterKeyspace => KeyspaceStateOf(tenant: 0);
+
     /// <inheritdoc cref="LeaseTable.Digest"/>
     internal ulong LeaseDigest { get; init; }
 
@@ -202,19 +209,25 @@ public sealed class StateView
     /// </param>
     public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue) =>
         Read((request, maxCost), static (view, args) =>
-            view.Locks?.Blocks(view.reader.Root, args.request) == true
+            view.Locks?.BlocksKeys(view.reader.Root, Footprint.Of(args.request)) == true
                 ? (true, null)
                 : (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
         );
 
-    /// <summary>Estimates the cost of applying a command to this view.</summary>
-    /// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
-    public CommandCost EstimateCost(Command command, long maxCost) =>
-        Read((command, maxCost), static (view, args) =>
-            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.command))
+    /// <inheritdoc cref="EstimateCost(TxnRequest, long)"/>
+    public CommandCost EstimateCost(PutRequest request, long maxCost) =>
+        Read((request, maxCost), static (view, args) =>
+            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
         );
 
-    /// <summary>Estimates the cost of a transaction that may be served without a log entry.</summary>
+    /// <inheritdoc cref="EstimateCost(TxnRequest, long)"/>
+    public CommandCost EstimateCost(DeleteRangeRequest request, long maxCost) =>
+        Read((request, maxCost), static (view, args) =>
+            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
+        );
+
+    /// <summary>Estimates the cost of applying a request to this view.</summary>
+    /// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
     public CommandCost EstimateCost(TxnRequest request, long maxCost) =>
         Read((request, maxCost), static (view, args) =>
             (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))

@@ -22,30 +22,28 @@ sealed class KeyValueWriter(
     ResponseMemoryLimit responseLimit
 ) : ITxnOperations
 {
-    public StoreError Check(in PutFields request)
+    public StoreError Check(PutRequest request)
     {
         if (request.Lease != 0 && !leases.Contains(new(request.Lease)))
             return StoreError.LeaseNotFound;
-        return (request.IgnoreValue || request.IgnoreLease) && store.Find(request.Key) is null
+        return (request.IgnoreValue || request.IgnoreLease) && store.Find(request.Key.Span) is null
             ? StoreError.KeyNotFound
             : StoreError.None;
     }
 
-    public PutResponse Put(PutRequest request) => Put(PutFields.From(request));
-
     /// <summary>Applies a put. The request must already have passed <see cref="Check"/>.</summary>
-    public PutResponse Put(in PutFields request)
+    public PutResponse Put(PutRequest request)
     {
-        var old = request.IgnoreValue || request.IgnoreLease || request.PrevKv ? store.Find(request.Key) : null;
+        var old = request.IgnoreValue || request.IgnoreLease || request.PrevKv ? store.Find(request.Key.Span) : null;
         var withPrevious = request.PrevKv && old is not null && TryReserve(old.Value);
         var oldRow =
             request.IgnoreValue ? store.RowOf(old!.Value)
             : withPrevious ? RowForResponse(old!.Value)
             : null;
-        var value = request.IgnoreValue ? Row.Fields(oldRow!.Value.Span).Value : request.Value;
+        var value = request.IgnoreValue ? Row.Fields(oldRow!.Value.Span).Value : request.Value.Span;
         var lease = request.IgnoreLease ? old!.Value.Change.Lease : request.Lease;
-        store.Put(request.Key, value, lease, out var previous);
-        Reattach(request.Key, previous, lease);
+        store.Put(request.Key.Span, value, lease, out var previous);
+        Reattach(request.Key.Span, previous, lease);
         var response = new PutResponse { Header = Responses.Header(store.Reader.Current) };
         if (withPrevious && oldRow is { } row)
             response.PrevKv = Responses.KeyValueOf(row);

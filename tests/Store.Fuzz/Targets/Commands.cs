@@ -51,7 +51,7 @@ sealed class Commands : Parser
                 continue;
             var command = LoggedCommand.TryRead(record);
             Require(command is not null, "protobuf can parse every accepted command");
-            _ = state.View.EstimateCost(command!, maxCost: 1 << 20);
+            _ = CommandTable.EstimateCost(state.View, command!, maxCost: 1 << 20);
             if (command!.Txn is { } transaction)
                 _ = state.View.Txn(transaction);
             SampleState.Apply(state, record);
@@ -76,16 +76,10 @@ sealed class Commands : Parser
     {
         _ = LoggedCommand.IsFromLaterVersion(message);
         _ = TxnOperationCount.Count(new ReadOnlySequence<byte>(message), limit: 8);
-        if (!PutFields.TryRead(message, out var put))
-            return;
-        var parsed = PutRequest.Parser.ParseFrom(message);
-        Require(
-            put.Key.SequenceEqual(parsed.Key.Span)
-                && put.Value.SequenceEqual(parsed.Value.Span)
-                && (put.Lease, put.PrevKv) == (parsed.Lease, parsed.PrevKv)
-                && (put.IgnoreValue, put.IgnoreLease) == (parsed.IgnoreValue, parsed.IgnoreLease),
-            "both decoders return the same put request"
-        );
+        if (PutCommand.TryRead(message) is { } command)
+            Require(command.Equals(Command.Parser.ParseFrom(message)), "both decoders return the same command");
+        if (PutCommand.TryReadRequest(message) is { } put)
+            Require(put.Equals(PutRequest.Parser.ParseFrom(message)), "both decoders return the same put request");
     }
 
     static void RestoreSnapshot(StateView view)

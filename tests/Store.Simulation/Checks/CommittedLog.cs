@@ -2,7 +2,6 @@ using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.Raft.Membership;
-using Store.State;
 using Store.State.Mvcc;
 using Store.State.StateMachines;
 using Store.State.Time;
@@ -88,13 +87,13 @@ sealed class CommittedLog(SliceTracker? slices)
         if (isChange)
             ApplyConfigChange(ConfigChange.Decode(entry.Data));
         // The model sees only the commands of the cluster that serves it.
-        var serves = before is null || before.Replication.WriteError == StoreError.None;
+        var serves = before is null || before.ClusterKeyspace.ServesWrites;
         if (serves && step.Effective is { } effective)
             Apply(entry, effective, step.LacksSpaceAt);
         if (step.Finished is { } finished)
             Model.Finish(finished);
         positions.Add(Pair?.OnApplied(this, before!, command, step.Error) ?? new(entries.Count, Model));
-        if (slices is { State.View.Replication.WriteError: StoreError.None } && slices.Revision != Model.Revision)
+        if (slices is { State.View.ClusterKeyspace.ServesWrites: true } && slices.Revision != Model.Revision)
             throw new SimulationFailureException(
                 $"entry {entry.Index} {command} leads to revision {slices.Revision} instead of {Model.Revision}"
             );

@@ -3,7 +3,6 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft.Log;
 using Store.State.Commands;
-using Store.State.Requests;
 using Xunit;
 
 namespace Store.State.Tests;
@@ -18,11 +17,9 @@ public sealed class PutCommandTests
         for (var i = 0; i < 1_000; i++)
         {
             var command = RandomCommand(random);
-            Assert.True(PutCommand.TryRead(command.ToByteArray(), out var requestId, out var quotaBytes, out var put));
-            Assert.Equal((command.RequestId, command.QuotaBytes), (requestId, quotaBytes));
+            Assert.Equal(command, PutCommand.TryRead(command.ToByteArray()));
             Entry entry = new(default, default, EntryKind.Normal, command.ToByteArray());
             Assert.Equal(command.RequestId, PutCommand.RequestIdOf(entry));
-            AssertEqual(command.Put, put);
         }
     }
 
@@ -39,8 +36,8 @@ public sealed class PutCommandTests
                 bytes = bytes[..random.Next(bytes.Length)];
             else
                 bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
-            if (PutFields.TryRead(bytes, out var put))
-                AssertEqual(PutRequest.Parser.ParseFrom(bytes), put);
+            if (PutCommand.TryReadRequest(bytes) is { } put)
+                Assert.Equal(PutRequest.Parser.ParseFrom(bytes), put);
         }
     }
 
@@ -48,32 +45,16 @@ public sealed class PutCommandTests
     public void A_command_that_is_not_a_plain_put_falls_back_to_protobuf()
     {
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("k") };
-        Assert.False(
-            PutCommand.TryRead(
-                new Command
-                {
-                    RequestId = 1,
-                    Username = "alice",
-                    Put = put,
-                }.ToByteArray(),
-                out _,
-                out _,
-                out _
-            )
-        );
-        Assert.False(
-            PutCommand.TryRead(
-                new Command
-                {
-                    RequestId = 1,
-                    DeleteRange = new() { Key = put.Key },
-                }.ToByteArray(),
-                out _,
-                out _,
-                out _
-            )
-        );
-        Assert.False(PutCommand.TryRead([], out _, out _, out _));
+        var withUser = new Command { Username = "alice", Put = put };
+        var deletion = new Command
+        {
+            RequestId = 1,
+            DeleteRange = new() { Key = put.Key },
+        };
+
+        Assert.Null(PutCommand.TryRead(withUser.ToByteArray()));
+        Assert.Null(PutCommand.TryRead(deletion.ToByteArray()));
+        Assert.Null(PutCommand.TryRead(ReadOnlyMemory<byte>.Empty));
     }
 
     static Command RandomCommand(Random random) =>
@@ -97,15 +78,5 @@ public sealed class PutCommandTests
         var bytes = new byte[random.Next(maxLength)];
         random.NextBytes(bytes);
         return bytes;
-    }
-
-    static void AssertEqual(PutRequest expected, PutFields actual)
-    {
-        Assert.Equal(expected.Key.ToByteArray(), actual.Key.ToArray());
-        Assert.Equal(expected.Value.ToByteArray(), actual.Value.ToArray());
-        Assert.Equal(
-            (expected.Lease, expected.PrevKv, expected.IgnoreValue, expected.IgnoreLease),
-            (actual.Lease, actual.PrevKv, actual.IgnoreValue, actual.IgnoreLease)
-        );
     }
 }

@@ -1,4 +1,5 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Auth;
 using Store.State.Requests;
 using Xunit;
 
@@ -152,13 +153,23 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void A_transaction_is_read_only_if_both_branches_contain_only_ranges()
+    public void A_transaction_is_read_only_if_both_branches_only_read()
     {
         Assert.True(RequestValidation.IsReadOnly(Txn([Range("a")], [Range("b")])));
         Assert.False(RequestValidation.IsReadOnly(Txn([Range("a")], [Put("b")])));
-        Assert.False(RequestValidation.IsReadOnly(Txn([Nested([Range("a")])])));
+        Assert.True(RequestValidation.IsReadOnly(Txn([Nested([Range("a")])])));
+        Assert.False(RequestValidation.IsReadOnly(Txn([Nested([Range("a"), Delete("b")])])));
         Assert.True(RequestValidation.IsSerializable(Txn([Range("a", serializable: true)])));
         Assert.False(RequestValidation.IsSerializable(Txn([Range("a", serializable: true)], [Range("a")])));
+    }
+
+    [Fact]
+    public void Authorization_treats_a_transaction_as_a_read_exactly_if_it_is_served_as_one()
+    {
+        RequestOp[] simple = [Range("a"), Put("b"), Delete("c")];
+        RequestOp[] operations = [.. simple, .. simple.Select(operation => Nested([operation])), Nested([])];
+        foreach (var txn in operations.SelectMany(_ => operations, (success, failure) => Txn([success], [failure])))
+            Assert.Equal(RequestValidation.IsReadOnly(txn), RequiredAccess.For(txn).IsReadOnly);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.State.Commands;
 using Store.State.Requests;
 using Store.State.StateMachines;
 using Store.State.Views;
@@ -60,12 +61,20 @@ public class ResponseMemoryLimitTests
     public void The_estimated_cost_of_a_command_covers_the_size_of_its_response()
     {
         var machine = CreateFilledMachine(new());
-        var all = machine.View.EstimateCost(new Command { DeleteRange = DeleteAll(prevKv: true) }, long.MaxValue);
+        var all = CommandTable.EstimateCost(
+            machine.View,
+            new Command { DeleteRange = DeleteAll(prevKv: true) },
+            long.MaxValue
+        );
         Assert.Equal(Keys, all.Deletions);
         Assert.InRange(all.ResponseCost, Keys * ValueBytes, 3 * Keys * ValueBytes);
         Assert.Equal(
             new CommandCost(0, Keys),
-            machine.View.EstimateCost(new Command { DeleteRange = DeleteAll(prevKv: false) }, long.MaxValue)
+            CommandTable.EstimateCost(
+                machine.View,
+                new Command { DeleteRange = DeleteAll(prevKv: false) },
+                long.MaxValue
+            )
         );
 
         // The estimate includes ranges in nested transactions and uses the more expensive branch.

@@ -63,7 +63,7 @@ public sealed class EtcdImportTests : IDisposable
             Assert.Equal(File.ReadAllBytes(Snapshot), File.ReadAllBytes($"{kept}/member/snap/db"));
             using var data = DataDirectory.Open($"{crash}/data", separateWal ? $"{crash}/wal" : null);
             Assert.Equal(EtcdIdentity, data.Identity);
-            var storage = data.OpenStorage(EtcdIdentity, new(), new(), StateMachine.ReadSnapshotMetadata);
+            var storage = data.OpenStorage(EtcdIdentity, new(), new(), StoredMetadata.Read);
             using var engine = storage.Engine;
             using var log = storage.Log;
             Assert.Equal(2, StateMachine.Open(engine, new()).View.KeyCount);

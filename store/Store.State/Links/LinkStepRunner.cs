@@ -1,21 +1,32 @@
-using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
-using Store.State.EtcdFormat;
+using Store.State.Auth;
 using Store.State.Keyspaces;
-using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Tenants;
 using Kind = Store.Protocol.Replicated.LinkStep.KindOneofCase;
 
 namespace Store.State.Links;
 
-/// <content>
+/// <summary>
 /// Applies the follower's steps. Each step is checked against the link as it is at that point in the log.
-/// </content>
-sealed partial class ReplicationRunner
+/// </summary>
+sealed class LinkStepRunner(
+    AuthTable auth,
+    UsageTable usage,
+    ReplicationTable table,
+    TenantOperationRunner operations,
+    LeaseReplicator leases,
+    LinkBatchRunner batches,
+    EpochRunner epochs
+)
 {
-    StoreError Step(LinkStep step, Command command, LogIndex index)
+    /// <summary>Whether the data must be discarded before another entry is applied.</summary>
+    public bool MustReset { get; private set; }
+
+    public StoreError Step(LinkStep step, Command command, LogIndex index)
     {
         var link = table.View.Links.GetValueOrDefault(step.Tenant);
         var tenant = auth.View.Tenants.Find(step.Tenant);
@@ -34,9 +45,9 @@ sealed partial class ReplicationRunner
                     Purge = step.Purge,
                 }
             ),
-            Kind.Batch => Apply(link, tenant, step.Batch, command),
-            Kind.Fragment => Apply(link, tenant, step.Fragment, command),
-            Kind.Adopt => Adopt(link, step.Adopt),
+            Kind.Batch => batches.Apply(link, tenant, step.Batch, command),
+            Kind.Fragment => batches.Apply(link, tenant, step.Fragment, command),
+            Kind.Adopt => epochs.Adopt(link, step.Adopt),
             Kind.BeginFencing => Change(link, changed => changed.IsFencing = true),
             Kind.Promote => Promote(tenant, step.Promote.Epoch ?? new()),
             Kind.Fail => Change(link, changed =>
@@ -93,116 +104,20 @@ sealed partial class ReplicationRunner
         table.Save(copying with { Progress = new() });
         if (link.Tenant != 0)
             return StoreError.None;
-        SetEpochs(source.Epochs);
+        epochs.CopyFrom(source);
         table.Change(record =>
         {
             record.Gaps.Clear();
             record.Generation = index.Value;
         });
-        RemoveTenantLinks();
         MustReset = true;
         return StoreError.None;
-    }
-
-    StoreError Adopt(LinkState link, SourceInfo source)
-    {
-        var epochs = Lineage.Of(table.View, cluster.View);
-        if (
-            table.View.Role == ClusterRole.Primary
-            || Lineage.Compare(epochs, source.Epochs) != Kinship.Newer
-            || Lineage.Fork(epochs, source.Epochs) < store.Revision
-        )
-            return StoreError.LinkChanged;
-        SetEpochs(source.Epochs);
-        RemoveTenantLinks();
-        var following = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Following, false));
-        // The source was promoted by force instead of waiting for this cluster, which must not take over after all.
-        if (link.Link is { Intent: LinkIntent.SwitchOver, IsFencing: true })
-            following = following.With(changed =>
-                (changed.Intent, changed.SwitchoverFailure) = (LinkIntent.CancelSwitchover, Overtaken())
-            );
-        var progress = new LinkProgress(link.Progress)
-        {
-            Revision = store.Revision,
-            SourceRevision = source.Revision,
-            Problem = null,
-        };
-        if (link.Link.Stage == LinkStage.Monitoring)
-        {
-            var next = source.Epochs[epochs.Count];
-            (progress.RevisionTimeMs, progress.SyncedTimeMs) = (next.StartRevisionTimeMs, next.PromotedTimeMs);
-        }
-        table.Save(following with { Progress = progress });
-        return StoreError.None;
-    }
-
-    static Problem Overtaken() =>
-        LinkPlanner.ProblemOf(
-            ProblemReason.SourceNotReady,
-            "another promotion completed during the switchover; promote this cluster again if it should be the primary"
-        );
-
-    /// <summary>A standby's tenants follow its source. Their moves must be started again at the new primary.</summary>
-    void RemoveTenantLinks()
-    {
-        foreach (var tenant in table.View.Links.Keys.Where(tenant => tenant != 0))
-            table.Remove(tenant);
-    }
-
-    StoreError Apply(LinkState link, Tenant? tenant, BatchFragment fragment, Command command)
-    {
-        if (cluster.View.IsDiskFull)
-            return StoreError.NoSpace;
-        if (!table.TryAddFragment(link.Tenant, fragment))
-            return StoreError.InvalidBatch;
-        try
-        {
-            return fragment.IsLast
-                ? Apply(link, tenant, ChangeBatch.Parser.ParseFrom(table.TakeFragments(link.Tenant)), command)
-                : StoreError.None;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return StoreError.InvalidBatch;
-        }
-    }
-
-    StoreError Apply(LinkState link, Tenant? tenant, ChangeBatch batch, Command command)
-    {
-        if (TryRead(batch) is not { } changes)
-            return StoreError.InvalidBatch;
-        if (cluster.View.IsDiskFull && changes.Count > 0)
-            return StoreError.NoSpace;
-        var isCopying = link.Link.Stage == LinkStage.Copying;
-        var error = tenant is null
-            ? standby.Apply(batch, changes, isCopying, command.RetainHistory)
-            : receiver.Apply(batch, changes, link, tenant, command.QuotaBytes);
-        var revision = tenant is null && !isCopying ? store.Revision : batch.Revision;
-        if (error != StoreError.None || revision == 0)
-            return error;
-        link = isCopying ? link.With(changed => changed.Stage = LinkStage.Following) : link;
-        table.Save(link with { Progress = new(link.Progress) { Revision = revision } });
-        return StoreError.None;
-    }
-
-    static List<ReplicatedChange>? TryRead(ChangeBatch batch)
-    {
-        try
-        {
-            return batch.Revision is >= 0 and <= Revision.MaxValue && LeaseReplicator.AreValid(batch)
-                ? ChangeCodec.Read(batch.Changes)
-                : null;
-        }
-        catch (BackendFormatException)
-        {
-            return null;
-        }
     }
 
     StoreError Promote(Tenant? tenant, Epoch epoch)
     {
         if (tenant is null)
-            StartEpoch(new(epoch) { Forced = false });
+            epochs.Start(new(epoch) { Forced = false });
         else
             EndMove(tenant, failure: "");
         return StoreError.None;
@@ -235,6 +150,6 @@ sealed partial class ReplicationRunner
                 Failure = failure,
             }
         );
-        Release(tenant.Id);
+        leases.Release(tenant.Id);
     }
 }

@@ -1,0 +1,116 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Keyspaces;
+using Store.State.Leases;
+using Store.State.Links;
+using Store.State.Membership;
+using Store.State.Mvcc;
+using Store.State.Quotas;
+using Store.State.Requests;
+using Store.State.Slicing;
+using Store.State.Tenants;
+using Store.State.Time;
+using Store.State.Views;
+using Store.State.Writes;
+
+namespace Store.State.Commands;
+
+/// <summary>
+/// The mutable tables of the state machine and the classes that change them. The handlers of the
+/// <see cref="CommandTable"/> work on it, and only on the thread that applies entries.
+/// </summary>
+sealed class AppliedState
+{
+    public AppliedState(
+        IKeyValueEngine engine,
+        ViewSources sources,
+        AppliedBatch batch,
+        ResponseMemoryLimit responseLimit,
+        long maxBatchBytes
+    )
+    {
+        Auth = new AuthTable(batch);
+        Usage = new UsageTable(batch, Auth);
+        Store = new MvccStore(sources, batch, Usage.Record, maxBatchBytes);
+        Leases = new LeaseTable(batch);
+        Cluster = new ClusterTable(batch);
+        Links = new ReplicationTable(batch);
+        Times = new RevisionTimeWriter(batch, engine);
+
+        Quota = new Quota(Store, Leases, Cluster);
+        TenantQuota = new TenantQuota(Store, Auth, Usage);
+        Keys = new KeyValueWriter(Store, Leases, Usage, TenantQuota, responseLimit);
+        Compactions = new CompactionRunner(Store, Auth, Usage, Times);
+
+        var skipper = new RevisionSkipper(Store, Auth, Links);
+        Tenants = new TenantRunner(Store, Auth, Leases, Usage);
+        TenantOperations = new TenantOperationRunner(Store, Keys, Auth, Leases, Usage, Tenants, skipper);
+        TenantRoles = new TenantRoles(Auth, Tenants);
+
+        var definitions = new TenantDefinitions(Auth, Tenants);
+        var leases = new LeaseReplicator(Leases, Usage, Auth);
+        var standby = new ClusterReplicator(Store, Keys, Auth, Usage, Leases, leases, Compactions, skipper);
+        var receiver = new TenantReplicator(Store, Keys, Leases, leases, definitions, Quota, skipper);
+        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver);
+        var epochs = new EpochRunner(Store, Cluster, Links, leases, standby);
+        ReplicatedLeases = leases;
+        Epochs = epochs;
+        Fences = new FenceRunner(Store, Auth, Cluster, Links, leases);
+        LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Cluster, Links, TenantOperations, definitions, Fences);
+        LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, epochs);
+
+        var restores = new RestoreRunner(Store, Auth, Quota, TenantQuota);
+        Slices = new SliceRunner(batch, Store, Leases, Keys, restores, responseLimit);
+    }
+
+    public AuthTable Auth { get; }
+
+    public UsageTable Usage { get; }
+
+    public MvccStore Store { get; }
+
+    public LeaseTable Leases { get; }
+
+    public ClusterTable Cluster { get; }
+
+    public ReplicationTable Links { get; }
+
+    public RevisionTimeWriter Times { get; }
+
+    public Quota Quota { get; }
+
+    public TenantQuota TenantQuota { get; }
+
+    public KeyValueWriter Keys { get; }
+
+    public CompactionRunner Compactions { get; }
+
+    public TenantRunner Tenants { get; }
+
+    public TenantOperationRunner TenantOperations { get; }
+
+    public TenantRoles TenantRoles { get; }
+
+    public LeaseReplicator ReplicatedLeases { get; }
+
+    public EpochRunner Epochs { get; }
+
+    public FenceRunner Fences { get; }
+
+    public LinkRequestRunner LinkRequests { get; }
+
+    public LinkStepRunner LinkSteps { get; }
+
+    public SliceRunner Slices { get; }
+
+    /// <summary>Returns a response header with the revision that includes the current command's changes.</summary>
+    public ResponseHeader Header() => Responses.Header(Store.Reader.Current);
+
+    /// <summary>Returns the tenant of the command's user, or <c>null</c> if the user belongs to none.</summary>
+    public Tenant? TenantOf(Command command) => Auth.View.TenantOf(command.Username);
+
+    /// <inheritdoc cref="StateView.KeyspaceStateOf"/>
+    public KeyspaceState KeyspaceStateOf(uint tenant) => KeyspaceState.Of(Links.View, Auth.View.Tenants, tenant);
+}

@@ -1,0 +1,100 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Raft;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Requests;
+using static Store.State.Commands.Columns;
+using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
+
+namespace Store.State.Commands;
+
+/// <summary>The commands that grant and revoke leases, and record their remaining time.</summary>
+static class LeaseCommands
+{
+    public static IEnumerable<CommandType> Rows =>
+        [
+            new()
+            {
+                Operation = Operation.LeaseGrant,
+                FeatureLevel = StateFormat.First,
+                Cost = BoundedCost,
+                Prepare = (command, settings) => CompleteGrant(command.LeaseGrant, settings),
+                Growth = AddsEntries,
+                IsLeaderOnly = false,
+                Validate = (command, _) =>
+                    command.LeaseGrant is { ID: 0 } or { TTL: <= 0 } ? StoreError.LeaseNotFound : StoreError.None,
+                IsWellFormed = AlwaysWellFormed,
+                Footprint = (_, command) => new Footprint { GrantedLease = command.LeaseGrant.ID },
+                IsAllowedWhenCorrupt = false,
+                Keyspace = KeyspaceRules.ServesWrites,
+                Permission = command => IfFromUser(command, RequiredAccess.Authenticated),
+                TenantLimit = (state, _, tenant) => state.TenantQuota.AdmitLease(tenant),
+                QuotaCost = _ => LeaseTable.Cost,
+                IsAllowedOverQuota = Never,
+                Handler = Grant,
+            },
+            new()
+            {
+                Operation = Operation.LeaseRevoke,
+                FeatureLevel = StateFormat.First,
+                Cost = BoundedCost,
+                Prepare = (command, settings) => command.SliceKeys = settings.SliceKeys,
+                Growth = NoGrowth,
+                IsLeaderOnly = false,
+                Validate = AlwaysValid,
+                IsWellFormed = AlwaysWellFormed,
+                Footprint = (state, command) =>
+                    new Footprint { RevokedLease = command.LeaseRevoke.ID }.NeedingCompleteState(
+                        IsSliced(state, command)
+                    ),
+                IsAllowedWhenCorrupt = false,
+                Keyspace = KeyspaceRules.ServesLease,
+                Permission = command => IfFromUser(command, RequiredAccess.WriteLease(new(command.LeaseRevoke.ID))),
+                TenantLimit = NoTenantLimit,
+                QuotaCost = NoQuotaCost,
+                IsAllowedOverQuota = Never,
+                Handler = Revoke,
+            },
+            ClusterCommands.Local(Operation.LeaseCheckpoint, isLeaderOnly: true, Anyone, Checkpoint),
+        ];
+
+    static void CompleteGrant(LeaseGrantRequest grant, ProposalSettings settings)
+    {
+        grant.TTL = Math.Max(grant.TTL, settings.MinLeaseTtlSeconds);
+        if (grant.ID == 0)
+            grant.ID = settings.NewLeaseId.Value;
+    }
+
+    static Outcome Grant(AppliedState state, Command command, LogIndex index)
+    {
+        var grant = command.LeaseGrant;
+        var response = new LeaseGrantResponse
+        {
+            Header = state.Header(),
+            ID = grant.ID,
+            TTL = grant.TTL,
+        };
+        return new(state.Keys.Grant(grant, state.TenantOf(command)?.Id ?? 0), response);
+    }
+
+    static Outcome Revoke(AppliedState state, Command command, LogIndex index)
+    {
+        var id = new LeaseId(command.LeaseRevoke.ID);
+        var outcome = IsSliced(state, command)
+            ? new Outcome(state.Slices.StartRevocation(command, out var response), response)
+            : new Outcome(state.Keys.Revoke(id), new LeaseRevokeResponse { Header = state.Header() });
+        return outcome with { Revoked = id };
+    }
+
+    static Outcome Checkpoint(AppliedState state, Command command, LogIndex index)
+    {
+        foreach (var checkpoint in command.LeaseCheckpoint.Checkpoints)
+            state.Leases.Checkpoint(new LeaseId(checkpoint.ID), checkpoint.RemainingTTL);
+        return Outcome.Success(new LeaseCheckpointResponse { Header = state.Header() });
+    }
+
+    static bool IsSliced(AppliedState state, Command command) =>
+        command.SliceKeys > 0 && state.Leases.Find(new(command.LeaseRevoke.ID))?.KeyCount > command.SliceKeys;
+}

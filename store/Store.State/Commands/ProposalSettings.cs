@@ -1,0 +1,14 @@
+using Store.State.Leases;
+
+namespace Store.State.Commands;
+
+/// <summary>The options of the proposing member that a command may have to record.</summary>
+/// <param name="SliceKeys">The number of changes per slice, or zero to apply every command at once.</param>
+/// <param name="NewLeaseId">A random positive ID for a lease grant that has none.</param>
+/// <param name="RetainsHistory">Returns whether a compaction keeps the compacted history.</param>
+readonly record struct ProposalSettings(
+    uint SliceKeys,
+    long MinLeaseTtlSeconds,
+    LeaseId NewLeaseId,
+    Func<bool> RetainsHistory
+);

@@ -1,0 +1,93 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+using Store.Raft;
+using Store.State.Auth;
+using Store.State.Engine;
+using Store.State.Leases;
+using Store.State.Mvcc;
+using Store.State.Requests;
+using static Store.State.Commands.Columns;
+using Kind = Store.Protocol.Replicated.TenantCommand.KindOneofCase;
+
+namespace Store.State.Commands;
+
+/// <summary>The command with which root and the leader's jobs manage tenants.</summary>
+static class TenantCommands
+{
+    public static IEnumerable<CommandType> Rows =>
+        [
+            new()
+            {
+                Operation = Command.OperationOneofCase.Tenant,
+                FeatureLevel = StateFormat.First,
+                Cost = BoundedCost,
+                Prepare = NothingToPrepare,
+                Growth = (store, command) => GrowthOf(store, command.Tenant),
+                IsLeaderOnly = false,
+                Validate = AlwaysValid,
+                IsWellFormed = AlwaysWellFormed,
+                Footprint = (state, command) =>
+                    command.Tenant.Batch is { } batch ? FootprintOf(batch, state.Auth.View) : Footprint.CompleteState,
+                IsAllowedWhenCorrupt = false,
+                Keyspace = KeyspaceRules.ServesWrites,
+                Permission = RootOrMember,
+                TenantLimit = NoTenantLimit,
+                QuotaCost = command => command.Tenant.Batch is { } batch ? QuotaCostOf(batch) : 0,
+                IsAllowedOverQuota = IsRollback,
+                Handler = Apply,
+            },
+        ];
+
+    /// <summary>The response is a <see cref="TenantResponse"/> that has only a header.</summary>
+    static Outcome Apply(AppliedState state, Command command, LogIndex index)
+    {
+        var error = state.Auth.View.Enabled ? Run(state, command.Tenant, index) : StoreError.TenantsRequireAuth;
+        var started = command.Tenant.Batch?.Leases.Select(grant => state.Leases.Find(new LeaseId(grant.ID)));
+        return new(error, new TenantResponse { Header = state.Header() })
+        {
+            Started = started?.OfType<LeaseInfo>().ToList(),
+        };
+    }
+
+    static StoreError Run(AppliedState state, TenantCommand command, LogIndex index) =>
+        command.KindCase switch
+        {
+            Kind.Create => state.Tenants.Create(command.Create, command.Seed),
+            Kind.Update => state.Tenants.Update(command.Update),
+            Kind.Configure => state.TenantRoles.Configure(command.Configure, command.Seed),
+            // A move must be canceled instead of replaced, or its source could stay fenced.
+            Kind.Begin when IsReceivingMove(state, command.Begin.Name) => StoreError.TenantBusy,
+            Kind.Begin => state.TenantOperations.Begin(command.Begin, index),
+            Kind.Batch => state.TenantOperations.Write(command.Batch),
+            Kind.End => state.TenantOperations.End(command.End),
+            Kind.RollBack => state.TenantOperations.RollBack(command.RollBack, index),
+            _ => StoreError.UnknownMethod,
+        };
+
+    static bool IsReceivingMove(AppliedState state, string name) =>
+        state.Auth.View.Tenants.Find(name) is { } tenant && state.Links.View.Links.ContainsKey(tenant.Id);
+
+    static Growth GrowthOf(MvccStore store, TenantCommand command) =>
+        command.Create is not null ? Growth.Entries
+        : command.Batch is { } batch ? batch.Puts.Select(put => StateGrowth.Of(store, put)).DefaultIfEmpty().Max()
+        : Growth.None;
+
+    static Footprint FootprintOf(TenantBatch batch, AuthView auth)
+    {
+        var keys = auth.Tenants.KeysOf(batch.Tenant);
+        var written = batch.Puts.Select(put => put.Key).Concat(batch.Deletes).Select(KeyOrRange.Single);
+        return Footprint.ConditionalWrites(batch.Purge > 0 ? written.Prepend(new(keys.From, keys.RangeEnd)) : written);
+    }
+
+    static long QuotaCostOf(TenantBatch batch) =>
+        batch.Puts.Sum(RequestValidation.QuotaCost) + batch.Leases.Count * (long)LeaseTable.Cost;
+
+    /// <summary>
+    /// Returns whether the command undoes a failed restore. The restore may have raised the NOSPACE alarm, which only
+    /// the rollback can resolve.
+    /// </summary>
+    static bool IsRollback(AppliedState state, Command command) =>
+        command.Tenant.Batch is { } batch
+        && state.Auth.View.Tenants.Find(batch.Tenant)
+            is { State: TenantState.Restoring, Record.Operation.Failure.Length: > 0 };
+}

@@ -1,0 +1,72 @@
+using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
+
+namespace Store.State.Keyspaces;
+
+/// <summary>
+/// What a keyspace serves. The cluster and each tenant are keyspaces. Each member is <c>None</c> if the keyspace serves
+/// that kind of request, and otherwise the error that the request gets.
+/// </summary>
+/// <param name="Writes">Writes and linearizable reads, which only one cluster at a time may serve.</param>
+/// <param name="LocalReads">Serializable reads and watches, which a standby serves too.</param>
+/// <param name="Leases">
+/// The renewal, revocation and expiry of leases. They are suspended while another cluster serves the keyspace or is
+/// about to.
+/// </param>
+public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalReads, StoreError Leases)
+{
+    static readonly KeyspaceState Serving = Rejecting(StoreError.None);
+
+    public bool ServesWrites => Writes == StoreError.None;
+
+    public bool ServesLocalReads => LocalReads == StoreError.None;
+
+    /// <summary>
+    /// Returns the state of a keyspace. This function is the only definition: the state machine, the request pipeline
+    /// and the leader's jobs all use it. The cluster's state takes precedence over a tenant's.
+    /// </summary>
+    /// <param name="tenant">A tenant ID, or 0 for the cluster.</param>
+    /// <param name="hasStandbyFlag">
+    /// Whether the member was started with <c>--standby-of</c>. Such a member serves nothing until its cluster follows
+    /// a source or has been promoted, even if it has data of its own. The state machine cannot consider the flag,
+    /// because it may differ between members.
+    /// </param>
+    internal static KeyspaceState Of(
+        ReplicationView links,
+        TenantDirectory tenants,
+        uint tenant,
+        bool hasStandbyFlag = false
+    )
+    {
+        var cluster = OfCluster(links, hasStandbyFlag);
+        return tenant == 0 ? cluster : cluster.Then(OfTenant(tenants.Find(tenant)));
+    }
+
+    internal static KeyspaceState OfCluster(ReplicationView links, bool hasStandbyFlag = false) =>
+        links.Role switch
+        {
+            ClusterRole.Fenced => Rejecting(StoreError.ClusterFenced),
+            ClusterRole.Standby when links.IsCopying => Rejecting(StoreError.StandbyCopying),
+            ClusterRole.Standby => Rejecting(StoreError.NotPrimary) with { LocalReads = StoreError.None },
+            _ when hasStandbyFlag && links.Cluster is not { Link.WasPromoted: true } => Rejecting(
+                StoreError.NotPrimary
+            ),
+            _ => Serving,
+        };
+
+    /// <summary>Leases keep expiring during an operation within this cluster, and after their tenant is gone.</summary>
+    static KeyspaceState OfTenant(Tenant? tenant) =>
+        tenant?.State switch
+        {
+            TenantState.Active => Serving,
+            TenantState.Receiving or TenantState.Moved => Rejecting(StoreError.TenantUnavailable),
+            _ => Rejecting(StoreError.TenantUnavailable) with { Leases = StoreError.None },
+        };
+
+    static KeyspaceState Rejecting(StoreError error) => new(error, error, error);
+
+    static StoreError First(StoreError a, StoreError b) => a != StoreError.None ? a : b;
+
+    KeyspaceState Then(KeyspaceState inner) =>
+        new(First(Writes, inner.Writes), First(LocalReads, inner.LocalReads), First(Leases, inner.Leases));
+}

@@ -1,0 +1,47 @@
+using Store.Protocol.Replicated;
+
+namespace Store.State.StateMachines;
+
+public sealed record StateOptions
+{
+    /// <summary>
+    /// The size of the in-memory cache of current values, in bytes. Other values are read from the engine.
+    /// </summary>
+    public long ValueCacheBytes { get; init; } = 40 << 20;
+
+    /// <summary>The size of the in-memory buffer of recent events for watchers, in bytes.</summary>
+    public long EventTailBytes { get; init; } = 8 << 20;
+
+    /// <summary>
+    /// The maximum number of bytes of changes to buffer in memory. A command that exceeds this size is written to the
+    /// engine in parts before it completes.
+    /// </summary>
+    public long MaxBatchBytes { get; init; } = 4 << 20;
+
+    /// <summary>
+    /// The number of key changes above which a command that this member proposes is applied in slices of that size, or
+    /// zero to apply every command at once. See <see cref="SliceRunner"/>.
+    /// </summary>
+    public uint SliceKeys { get; init; }
+
+    /// <summary>The quota on live bytes. Zero or a negative value disables the quota.</summary>
+    public long QuotaBytes { get; init; } = 2L << 30;
+
+    /// <summary>
+    /// The limit for <see cref="StateView.ResidentBytes"/>. Commands that would exceed it are rejected before they are
+    /// proposed.
+    /// </summary>
+    public long MaxResidentBytes { get; init; } = long.MaxValue / 2;
+
+    /// <summary>The maximum memory for the response to one command, in bytes.</summary>
+    public long MaxResponseBytes { get; init; } = 128 << 20;
+
+    /// <summary>The minimum lease TTL in seconds, which is 1.5 election timeouts rounded up.</summary>
+    public long MinLeaseTtlSeconds { get; init; } = 2;
+
+    /// <summary>
+    /// Whether the compactions that this member proposes retain their history. If so, the leader must propose
+    /// <see cref="TrimHistory"/> commands to remove it.
+    /// </summary>
+    public bool RetainsHistory { get; init; }
+}
