@@ -29,7 +29,16 @@ public sealed class PairTests
         for (var seed = 1; seed <= 50 && unseen.Count > 0; seed++)
         {
             var scenario = seed % 2 == 0 ? PairScenario.Move : PairScenario.Failover;
-            var report = World.Run(new() { Seed = seed, Pair = scenario }).Pair;
+            var report = World
+                .Run(
+                    new()
+                    {
+                        Seed = seed,
+                        Pair = scenario,
+                        Slices = seed % 4 == 1,
+                    }
+                )
+                .Pair;
             unseen.RemoveAll(counter => (int)counter.GetValue(report)! > 0);
         }
         Assert.Empty(unseen);

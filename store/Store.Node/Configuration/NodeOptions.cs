@@ -13,6 +13,9 @@ namespace Store.Node.Configuration;
 /// </summary>
 public record NodeOptions
 {
+    /// <summary>The number of key changes per slice of a large command, which take about 5 ms.</summary>
+    public const uint SliceKeys = 2_000;
+
     public required string Name { get; init; }
     public required string DataDirectory { get; init; }
 
@@ -116,8 +119,7 @@ public record NodeOptions
         new()
         {
             QuotaBytes = QuotaBytes,
-            // A slice of this size takes about 5 ms.
-            SliceKeys = 2_000,
+            SliceKeys = SliceKeys,
             RetainsHistory = HistoryRetention > TimeSpan.Zero,
             MaxResponseBytes = MaxReadResponseBytes,
             MaxResidentBytes = Memory.State,

@@ -122,7 +122,8 @@ public sealed class Follower(IChangeSource source, IChangeTarget target, uint te
         if (tenant != 0 || target.View.Replication.Role != ClusterRole.Standby)
             return (0, null);
         using var pinned = target.View.Pin();
-        return (pinned.View.Revision.Value, ChangeReader.ChecksumOf(pinned, pinned.View.Revision.Value));
+        var revision = pinned.View.CompleteRevision.Value;
+        return (revision, ChangeReader.ChecksumOf(pinned, revision));
     }
 
     async Task SupersedeAsync(CancellationToken canceled)

@@ -23,6 +23,9 @@ public interface IChangeTarget
     /// <summary>The maximum size of the batch in one command.</summary>
     int MaxBatchBytes { get; }
 
+    /// <summary>The number of changes above which a revision is applied in slices, or zero if none is.</summary>
+    uint SliceKeys { get; }
+
     /// <summary>The wall-clock time, in milliseconds since the Unix epoch.</summary>
     long NowMs { get; }
 

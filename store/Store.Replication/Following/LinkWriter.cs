@@ -46,7 +46,10 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
     /// <summary>Applies a batch, and records the progress together with its last part.</summary>
     public async Task WriteAsync(ChangeBatch batch, LinkProgress progress)
     {
-        var steps = BatchSplitter.Split(batch, opened.Tenant != 0, target.MaxBatchBytes).ToList();
+        List<LinkStep> steps =
+            opened.Tenant == 0
+                ? [.. BatchSplitter.SplitForStandby(batch, target.MaxBatchBytes, target.SliceKeys)]
+                : [.. BatchSplitter.SplitForTenant(batch, target.MaxBatchBytes)];
         steps[^1].Progress = progress;
         foreach (var step in steps)
             await StepAsync(step);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Store.Api;
 using Store.Api.Tenants;
+using Store.Node.Configuration;
 using Store.Node.Replication;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
@@ -26,6 +27,8 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
     /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);
 
+    public uint SliceKeys => NodeOptions.SliceKeys;
+
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
@@ -42,7 +45,8 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
 
     public async Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken)
     {
-        // Only other tenants can have an incomplete revision, which does not affect the tenant's keys.
+        // The follower's last step has waited for the slices. Since then, only other tenants can have started a sliced
+        // command, which does not affect the tenant's keys.
         using var pinned = node.View.Pin();
         return await HashAsync(
             onPage => ContentHash.Of(pinned, tenant, pinned.View.Revision.Value, after, onPage),

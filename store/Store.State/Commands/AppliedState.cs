@@ -53,16 +53,16 @@ sealed class AppliedState
         var leases = new LeaseReplicator(Leases, Usage, Auth);
         var standby = new ClusterReplicator(Store, Keys, Auth, Usage, Leases, leases, Compactions, skipper);
         var receiver = new TenantReplicator(Store, Keys, Leases, leases, definitions, Quota, skipper);
-        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver);
-        var epochs = new EpochRunner(Store, Cluster, Links, leases, standby);
+        var slicedRevision = new SlicedRevision(Store, Links, standby);
+        var restores = new RestoreRunner(Store, Auth, Quota, TenantQuota);
+        Slices = new SliceRunner(batch, Store, Leases, Keys, restores, slicedRevision.Continue, responseLimit);
+
+        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices);
         ReplicatedLeases = leases;
-        Epochs = epochs;
+        Epochs = new EpochRunner(Store, Cluster, Links, leases, standby);
         Fences = new FenceRunner(Store, Auth, Cluster, Links, leases);
         LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Cluster, Links, TenantOperations, definitions, Fences);
-        LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, epochs);
-
-        var restores = new RestoreRunner(Store, Auth, Quota, TenantQuota);
-        Slices = new SliceRunner(batch, Store, Leases, Keys, restores, responseLimit);
+        LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Epochs);
     }
 
     public AuthTable Auth { get; }

@@ -50,7 +50,7 @@ sealed class ReplicationTable(AppliedBatch batch)
 
     public void Remove(uint tenant)
     {
-        TakeFragments(tenant);
+        RemoveFragments(tenant);
         batch.Delete(Table.Meta, MetaKeys.Link(tenant));
         batch.Delete(Table.Meta, MetaKeys.LinkPosition(tenant));
         View = new(View.Record, View.Links.Remove(tenant));
@@ -71,7 +71,7 @@ sealed class ReplicationTable(AppliedBatch batch)
     public bool TryAddFragment(uint tenant, BatchFragment fragment)
     {
         if (fragment.Index == 0)
-            TakeFragments(tenant);
+            RemoveFragments(tenant);
         var stored = FragmentsOf(tenant);
         if (fragment.Index != stored.Count)
             return false;
@@ -80,18 +80,26 @@ sealed class ReplicationTable(AppliedBatch batch)
         return true;
     }
 
-    /// <summary>Removes a link's fragments and returns their concatenation.</summary>
-    public byte[] TakeFragments(uint tenant)
+    /// <summary>Returns the concatenation of a link's fragments.</summary>
+    public byte[] JoinFragments(uint tenant)
     {
-        if (!fragments.Remove(tenant, out var stored))
-            return [];
-        var (joined, length) = (new byte[stored.Sum(each => each.Length)], 0);
-        for (var i = 0; i < stored.Count; length += stored[i++].Length)
+        var stored = fragments.GetValueOrDefault(tenant, []);
+        var joined = new byte[stored.Sum(fragment => fragment.Length)];
+        var length = 0;
+        foreach (var fragment in stored)
         {
-            stored[i].CopyTo(joined, length);
-            batch.Delete(Table.Meta, MetaKeys.Fragment(tenant, i));
+            fragment.CopyTo(joined, length);
+            length += fragment.Length;
         }
         return joined;
+    }
+
+    public void RemoveFragments(uint tenant)
+    {
+        if (!fragments.Remove(tenant, out var stored))
+            return;
+        for (var i = 0; i < stored.Count; i++)
+            batch.Delete(Table.Meta, MetaKeys.Fragment(tenant, i));
     }
 
     List<ByteString> FragmentsOf(uint tenant) =>

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
-using Store.State.Mvcc;
 
 namespace Store.State.Links;
 
@@ -13,49 +12,83 @@ public static class BatchSplitter
         MaxTenantBytes = 128 << 10;
 
     /// <summary>
-    /// Returns the steps in order. A standby's revisions are never divided, because its clients must see each at once.
-    /// A part that is still too large is sent in fragments.
+    /// Returns the steps of a standby, in order. Its revisions are never divided, because its clients must see each at
+    /// once. A revision that exceeds a slice gets a step of its own, which the state machine applies in slices.
     /// </summary>
-    /// <param name="maxBytes">The maximum size of a step's batch or fragment.</param>
+    /// <param name="maxBytes">The maximum size of a step's batch. A larger batch is sent in fragments.</param>
+    /// <param name="sliceKeys">The number of changes per slice, or zero for no slices.</param>
     /// <exception cref="BackendFormatException">The changes are malformed.</exception>
-    public static IEnumerable<LinkStep> Split(ChangeBatch batch, bool isTenant, int maxBytes)
+    public static IEnumerable<LinkStep> SplitForStandby(ChangeBatch batch, int maxBytes, uint sliceKeys)
     {
-        var parts = Divide(batch.Changes, isTenant, isTenant ? Math.Min(maxBytes, MaxTenantBytes) : maxBytes / 2);
-        for (var i = 0; i < parts.Count; i++)
+        long maxChanges = sliceKeys == 0 ? int.MaxValue : sliceKeys;
+        if (batch.Changes.Length <= Math.Min(maxBytes / 2, maxChanges * ChangeCodec.HeaderBytes))
+            return Fragments(batch, maxBytes);
+        var parts = Join(Revisions(ChangeCodec.Read(batch.Changes)), maxBytes / 2, maxChanges).ToList();
+        // What follows the changes, such as the compaction points, must wait until the slices have finished.
+        if (parts is [.., var last] && last.Changes > maxChanges)
+            parts.Add(default);
+        return Steps(batch, parts, maxBytes);
+    }
+
+    /// <summary>Returns the steps of a tenant that is moving, in order. Each becomes one revision.</summary>
+    /// <param name="maxBytes">The maximum size of a step's batch. A larger batch is sent in fragments.</param>
+    /// <exception cref="BackendFormatException">The changes are malformed.</exception>
+    public static IEnumerable<LinkStep> SplitForTenant(ChangeBatch batch, int maxBytes)
+    {
+        var changes = ChangeCodec.Read(batch.Changes).Select(Part.Of);
+        return Steps(batch, [.. Join(changes, Math.Min(maxBytes, MaxTenantBytes), MaxTenantChanges)], maxBytes);
+    }
+
+    static IEnumerable<Part> Revisions(List<ReplicatedChange> changes)
+    {
+        var revision = default(Part);
+        for (var i = 0; i < changes.Count; i++)
         {
-            var part = i == parts.Count - 1 ? new(batch) { Auth = null } : new ChangeBatch();
-            part.Changes = parts[i];
-            if (i == 0)
-            {
-                part.Auth = batch.Auth;
-                part.Leases.Add(parts.Count > 1 ? batch.Leases : []);
-            }
-            foreach (var step in Fragments(part, maxBytes))
-                yield return step;
+            revision = revision.Plus(Part.Of(changes[i]));
+            if (i + 1 < changes.Count && changes[i + 1].Id.Main == changes[i].Id.Main)
+                continue;
+            yield return revision;
+            revision = default;
         }
     }
 
-    /// <summary>Returns at least one part.</summary>
-    static List<ByteString> Divide(ByteString changes, bool isTenant, int maxBytes)
+    /// <summary>
+    /// Joins consecutive parts as far as the limits allow. Returns at least one part. A part that exceeds a limit stays
+    /// alone.
+    /// </summary>
+    static IEnumerable<Part> Join(IEnumerable<Part> parts, int maxBytes, long maxChanges)
     {
-        if (!isTenant && changes.Length <= maxBytes)
-            return [changes];
-        List<ByteString> parts = [];
-        var (start, end, count) = (0, 0, 0);
-        var previous = Revision.None;
-        foreach (var change in ChangeCodec.Read(changes))
+        var joined = default(Part);
+        foreach (var part in parts)
         {
-            var size = ChangeCodec.HeaderBytes + change.KeyValue.Length;
-            var isFull = end - start + size > maxBytes || (isTenant && count == MaxTenantChanges);
-            if (isFull && count > 0 && (isTenant || change.Id.Main != previous))
+            var both = joined.Plus(part);
+            if (joined.Changes > 0 && (both.Bytes > maxBytes || both.Changes > maxChanges))
             {
-                parts.Add(UnsafeByteOperations.UnsafeWrap(changes.Memory[start..end]));
-                (start, count) = (end, 0);
+                yield return joined;
+                both = part;
             }
-            (end, count, previous) = (end + size, count + 1, change.Id.Main);
+            joined = both;
         }
-        parts.Add(UnsafeByteOperations.UnsafeWrap(changes.Memory[start..end]));
-        return parts;
+        yield return joined;
+    }
+
+    /// <summary>The first step carries the users and leases that the changes need, and the last one the rest.</summary>
+    static IEnumerable<LinkStep> Steps(ChangeBatch batch, List<Part> parts, int maxBytes)
+    {
+        var start = 0;
+        for (var i = 0; i < parts.Count; i++)
+        {
+            var step = i == parts.Count - 1 ? new ChangeBatch(batch) { Auth = null } : new ChangeBatch();
+            step.Changes = UnsafeByteOperations.UnsafeWrap(batch.Changes.Memory.Slice(start, parts[i].Bytes));
+            start += parts[i].Bytes;
+            if (i == 0)
+            {
+                step.Auth = batch.Auth;
+                step.Leases.Add(parts.Count > 1 ? batch.Leases : []);
+            }
+            foreach (var fragment in Fragments(step, maxBytes))
+                yield return fragment;
+        }
     }
 
     static IEnumerable<LinkStep> Fragments(ChangeBatch batch, int maxBytes)
@@ -77,5 +110,14 @@ public static class BatchSplitter
                     IsLast = index == count - 1,
                 },
             });
+    }
+
+    /// <summary>The size of a run of consecutive changes.</summary>
+    readonly record struct Part(int Bytes, int Changes)
+    {
+        public static Part Of(ReplicatedChange change) =>
+            new(ChangeCodec.HeaderBytes + change.KeyValue.Length, Changes: 1);
+
+        public Part Plus(Part next) => new(Bytes + next.Bytes, Changes + next.Changes);
     }
 }

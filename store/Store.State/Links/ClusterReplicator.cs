@@ -57,6 +57,29 @@ sealed class ClusterReplicator(
     }
 
     /// <summary>
+    /// Applies the users and leases of a batch whose changes are left to slices, and makes their revision the next one.
+    /// Returns <c>InvalidBatch</c> without changing anything if the batch does not fit.
+    /// </summary>
+    public StoreError PrepareRevision(ChangeBatch batch, Revision revision)
+    {
+        var error =
+            revision.Value > store.Revision
+                ? Apply(batch, changes: [], isCopying: false, retainsHistory: true)
+                : StoreError.InvalidBatch;
+        if (error == StoreError.None)
+            skipper.SkipTo(revision.Value - 1);
+        return error;
+    }
+
+    /// <summary>Writes a change at the next sub revision of the current revision or slice.</summary>
+    public void WriteKey(in ReplicatedChange change)
+    {
+        var fields = change.Fields;
+        leases.Require(fields.Lease, fields.Key);
+        writer.Replicate(fields, change.IsDelete);
+    }
+
+    /// <summary>
     /// Starts a history that no client has seen, after a failover. Clients may know revisions that were lost, so the
     /// revision is raised and compacted, as in a restore.
     /// </summary>
@@ -98,10 +121,8 @@ sealed class ClusterReplicator(
             store.EndCommand();
             Skip(change.Id.Main.Value - 1, isCopying);
         }
-        var fields = change.Fields;
-        leases.Require(fields.Lease, fields.Key);
         store.SkipToSub(change.Id.Sub);
-        writer.Replicate(fields, change.IsDelete);
+        WriteKey(change);
     }
 
     /// <summary>The gaps of a copy are not recorded, because they are below its history floor.</summary>

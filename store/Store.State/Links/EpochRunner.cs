@@ -48,7 +48,7 @@ sealed class EpochRunner(
                 WasPromoted = true,
             };
             table.Save(LinkState.New(tenant: 0, promoted) with { Sequence = link.Sequence + 1 });
-            table.TakeFragments(tenant: 0);
+            table.RemoveFragments(tenant: 0);
         }
         leases.Release(tenant: 0);
     }

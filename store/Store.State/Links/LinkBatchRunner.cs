@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
-using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Membership;
 using Store.State.Mvcc;
+using Store.State.Slicing;
 
 namespace Store.State.Links;
 
@@ -14,56 +14,63 @@ sealed class LinkBatchRunner(
     ClusterTable cluster,
     ReplicationTable table,
     ClusterReplicator standby,
-    TenantReplicator receiver
+    TenantReplicator receiver,
+    SlicedRevision slicedRevision,
+    SliceRunner slices
 )
 {
+    /// <summary>Stores a fragment, and applies the batch if the fragment is its last.</summary>
     public StoreError Apply(LinkState link, Tenant? tenant, BatchFragment fragment, Command command)
     {
         if (cluster.View.IsDiskFull)
             return StoreError.NoSpace;
         if (!table.TryAddFragment(link.Tenant, fragment))
             return StoreError.InvalidBatch;
-        try
-        {
-            return fragment.IsLast
-                ? Apply(link, tenant, ChangeBatch.Parser.ParseFrom(table.TakeFragments(link.Tenant)), command)
-                : StoreError.None;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return StoreError.InvalidBatch;
-        }
+        if (!fragment.IsLast)
+            return StoreError.None;
+        var error = Apply(link, tenant, DecodedBatch.TryRead(table.JoinFragments(link.Tenant)), command);
+        if (!slices.IsRunning)
+            table.RemoveFragments(link.Tenant);
+        return error;
     }
 
     public StoreError Apply(LinkState link, Tenant? tenant, ChangeBatch batch, Command command)
     {
-        if (TryRead(batch) is not { } changes)
+        var error = Apply(link, tenant, DecodedBatch.TryRead(batch), command);
+        // The slices read the batch from the fragments after a restart.
+        if (slices.IsRunning)
+            table.TryAddFragment(link.Tenant, new BatchFragment { Data = batch.ToByteString() });
+        return error;
+    }
+
+    StoreError Apply(LinkState link, Tenant? tenant, DecodedBatch? decoded, Command command)
+    {
+        if (decoded is not var (batch, changes))
             return StoreError.InvalidBatch;
         if (cluster.View.IsDiskFull && changes.Count > 0)
             return StoreError.NoSpace;
         var isCopying = link.Link.Stage == LinkStage.Copying;
-        var error = tenant is null
-            ? standby.Apply(batch, changes, isCopying, command.RetainHistory)
-            : receiver.Apply(batch, changes, link, tenant, command.QuotaBytes);
-        var revision = tenant is null && !isCopying ? store.Revision : batch.Revision;
+        var isFollowingStandby = tenant is null && !isCopying;
+        var error =
+            tenant is not null ? receiver.Apply(batch, changes, link, tenant, command.QuotaBytes)
+            : isFollowingStandby && decoded.IsOneRevisionAbove(command.SliceKeys) ? StartSlices(decoded, command)
+            : standby.Apply(batch, changes, isCopying, command.RetainHistory);
+        var revision = isFollowingStandby ? store.Reader.Current : batch.Revision;
         if (error != StoreError.None || revision == 0)
             return error;
         link = isCopying ? link.With(changed => changed.Stage = LinkStage.Following) : link;
-        table.Save(link with { Progress = new(link.Progress) { Revision = revision } });
+        table.Save(link with { Progress = new LinkProgress(link.Progress) { Revision = revision } });
         return StoreError.None;
     }
 
-    static List<ReplicatedChange>? TryRead(ChangeBatch batch)
+    StoreError StartSlices(DecodedBatch decoded, Command command)
     {
-        try
-        {
-            return batch.Revision is >= 0 and <= Revision.MaxValue && LeaseReplicator.AreValid(batch)
-                ? ChangeCodec.Read(batch.Changes)
-                : null;
-        }
-        catch (BackendFormatException)
-        {
-            return null;
-        }
+        var (batch, changes) = decoded;
+        var error = standby.PrepareRevision(batch, changes[0].Id.Main);
+        if (error != StoreError.None)
+            return error;
+        slicedRevision.Begin(changes);
+        slices.StartReplicated(command, decoded.Keys(), changes.Count);
+        return StoreError.None;
     }
 }

@@ -20,7 +20,7 @@ sealed class KeyLocks(SlicedCommand sliced)
             : [.. sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd))];
     readonly long revision = sliced.Revision;
     readonly long revokedLease = sliced.Command.LeaseRevoke?.ID ?? 0;
-    readonly bool isDeletion = sliced.Command.Restore is null;
+    readonly bool isDeletion = sliced.Command is { Restore: null, Replication: null };
 
     /// <summary>The command's revision, or <c>null</c> while a restore is still being planned.</summary>
     public IncompleteRevision? Incomplete { get; } =

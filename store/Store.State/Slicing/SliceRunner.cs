@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
 using Store.State.Engine;
 using Store.State.Keyspaces;
 using Store.State.Leases;
@@ -19,12 +20,14 @@ namespace Store.State.Slicing;
 /// The progress is replicated state, so restarts, snapshots and leader changes need no special handling, and every
 /// member finds the same commands locked. See docs/design/large-commands.md.
 /// </remarks>
+/// <param name="continueReplicated">Writes the next slice of a revision that a standby has received.</param>
 sealed class SliceRunner(
     AppliedBatch batch,
     MvccStore store,
     LeaseTable leases,
     KeyValueWriter writer,
     RestoreRunner restores,
+    Func<SlicedCommand, StoreError> continueReplicated,
     ResponseMemoryLimit responseLimit
 )
 {
@@ -102,13 +105,33 @@ sealed class SliceRunner(
     public StoreError StartRestore(Command command, out IMessage? response)
     {
         var sliced = Create(command);
-        (sliced.Command, sliced.Revision, sliced.Totals) = (command, 0, new());
+        sliced.Command = command;
+        sliced.Revision = 0;
+        sliced.Totals = new();
         sliced.Remaining.Add(new SlicedRange { Key = command.Restore.Key, RangeEnd = command.Restore.RangeEnd });
         var error = restores.Start(sliced);
         response = error == StoreError.None ? RestoreRunner.ResponseOf(sliced, store.Reader.Current) : null;
         if (error == StoreError.None && sliced.Remaining.Count > 0)
             Start(sliced, null);
         return error;
+    }
+
+    /// <summary>Takes the next revision for the changes that a standby's source has made in it.</summary>
+    /// <param name="keys">A span that contains all changed keys.</param>
+    public void StartReplicated(Command command, KeySpan keys, int changes)
+    {
+        var sliced = Create(command);
+        sliced.Command.Replication = new();
+        sliced.Remaining.Add(
+            new SlicedRange
+            {
+                Key = keys.From,
+                RangeEnd = keys.RangeEnd,
+                NextSub = store.Reserve(changes),
+            }
+        );
+        var response = new FenceResponse { Header = Responses.Header(sliced.Revision) };
+        Start(sliced, new PendingResponse(response, Deletions: null));
     }
 
     /// <summary>Applies the next slice of the running command.</summary>
@@ -121,6 +144,8 @@ sealed class SliceRunner(
         var error = StoreError.None;
         if (sliced.Command.Restore is not null)
             error = restores.Continue(sliced);
+        else if (sliced.Command.Replication is not null)
+            error = continueReplicated(sliced);
         else
             Delete(sliced);
         if (error != StoreError.None || sliced.Remaining.Count == 0)
@@ -149,7 +174,8 @@ sealed class SliceRunner(
         var keys = sliced.Command.Restore is { } restore
             ? KeySpan.Of(restore.Key, restore.RangeEnd)
             : sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd)).Aggregate(KeySpan.Around);
-        (sliced.Key, sliced.RangeEnd) = (keys.From, keys.RangeEnd);
+        sliced.Key = keys.From;
+        sliced.RangeEnd = keys.RangeEnd;
         running = sliced;
         pending = response;
         IsDue = true;
@@ -162,7 +188,10 @@ sealed class SliceRunner(
         var response = sliced.Command.Restore is null
             ? pending?.Response
             : RestoreRunner.ResponseOf(sliced, sliced.Revision > 0 ? sliced.Revision : store.Revision);
-        (running, pending, Locks, leases.Revoking) = (null, null, null, null);
+        running = null;
+        pending = null;
+        Locks = null;
+        leases.Revoking = null;
         batch.Delete(Table.Meta, MetaKeys.SlicedCommand);
         return new(sliced.Command, IsLast: true, error, response);
     }

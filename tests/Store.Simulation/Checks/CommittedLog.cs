@@ -90,7 +90,7 @@ sealed class CommittedLog(SliceTracker? slices)
         var serves = before is null || before.ClusterKeyspace.ServesWrites;
         if (serves && step.Effective is { } effective)
             Apply(entry, effective, step.LacksSpaceAt);
-        if (step.Finished is { } finished)
+        if (serves && step.Finished is { } finished)
             Model.Finish(finished);
         positions.Add(Pair?.OnApplied(this, before!, command, step.Error) ?? new(entries.Count, Model));
         if (slices is { State.View.ClusterKeyspace.ServesWrites: true } && slices.Revision != Model.Revision)

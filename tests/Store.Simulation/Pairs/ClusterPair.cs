@@ -16,6 +16,9 @@ public sealed record PairReport
 
     public int Fragments { get; internal set; }
 
+    /// <summary>The revisions that a standby applied in slices.</summary>
+    public int SlicedRevisions { get; internal set; }
+
     public int PartialPulls { get; internal set; }
 
     public int Failovers { get; internal set; }

@@ -40,6 +40,11 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
             error == StoreError.FenceRejected && command!.Replication.Fence.Attempt is not null ? 1 : 0;
         if (command?.Replication is { } replication && error == StoreError.None)
             OnReplicated(log, before, replication);
+        if (before.Incomplete is not null && view is { Incomplete: null, Replication.Role: ClusterRole.Standby })
+        {
+            CheckStandby(view, log.Model);
+            Report.SlicedRevisions++;
+        }
         return new(++order, log.Model);
     }
 

@@ -27,6 +27,8 @@ sealed class SimTarget(ClusterPair pair, World cluster, SimMember member) : Sync
     /// <summary>The limit is small enough that batches are split, and that single revisions need fragments.</summary>
     public int MaxBatchBytes { get; } = pair.Random.Next(150, 2_000);
 
+    public uint SliceKeys => cluster.StateOptions.SliceKeys;
+
     public long NowMs => cluster.WallClocks.Read(member.Id).WallMs;
 
     public ulong NewId() => pair.NewId();

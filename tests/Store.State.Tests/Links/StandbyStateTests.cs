@@ -1,8 +1,10 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.State.Engine;
 using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
+using Store.State.Leases;
 using Store.State.Links;
 using Store.State.Mvcc;
 using Xunit;
@@ -11,7 +13,9 @@ namespace Store.State.Tests;
 
 public sealed class StandbyStateTests
 {
-    readonly Machine standby = new();
+    const uint SliceKeys = 2;
+
+    readonly Machine standby = new(new() { ValueCacheBytes = 512 << 10, SliceKeys = SliceKeys });
 
     public StandbyStateTests() => Run(new() { Create = new() { Id = 1 } });
 
@@ -77,6 +81,44 @@ public sealed class StandbyStateTests
         }
     }
 
+    [Theory]
+    [InlineData(100)]
+    [InlineData(100_000)]
+    public void A_large_revision_is_applied_in_slices_that_survive_restarts_and_stay_hidden(int maxBatchBytes)
+    {
+        var source = SourceWith("a", "b", "c", "d", "e", "z");
+        Copy(source);
+        source.Put("y");
+        var before = source.Dump();
+        source.Delete("a", "f");
+        source.Compact(Link.Progress.Revision);
+
+        var slices = 0;
+        foreach (var step in BatchSplitter.SplitForStandby(Pull(source), maxBatchBytes, SliceKeys))
+        {
+            for (
+                var error = Step(step);
+                error != StoreError.None;
+                error = standby.Run(new() { NextSlice = new() }).Error
+            )
+            {
+                Assert.Equal(StoreError.SlicesRemain, error);
+                slices++;
+                standby.Reopen();
+                Assert.Equal(StoreError.KeysLocked, standby.Range("a").Error);
+                Assert.Equal(StoreError.None, standby.Range("z").Error);
+                Assert.Equal(before, standby.Dump(standby.View.CompleteRevision.Value));
+                Assert.Equal(StoreError.KeysLocked, Run(new() { FailOver = new() { Id = 9 } }));
+            }
+        }
+
+        Assert.Equal(2, slices);
+        Assert.Equal(source.View.HashKv(default), standby.View.HashKv(default));
+        Assert.Equal(source.Events(source.View.Revision.Value), standby.Events(source.View.Revision.Value));
+        Assert.Equal(source.View.Revision.Value, Link.Progress.Revision);
+        Assert.Empty(standby.Engine.Scan(Table.Meta, MetaKeys.Fragments, MetaKeys.EndOf(MetaKeys.Fragments)));
+    }
+
     [Fact]
     public void A_backup_chain_across_a_failover_keeps_its_history_and_the_gap_does_not_count_as_writes()
     {
@@ -135,5 +177,10 @@ public sealed class StandbyStateTests
             }
         );
 
-    StoreError Run(ReplicationCommand command) => standby.Run(new() { Replication = command }).Error;
+    StoreError Run(ReplicationCommand replication)
+    {
+        var command = new Command { Replication = replication };
+        standby.State.PrepareProposal(command, LeaseId.None);
+        return standby.Run(command).Error;
+    }
 }

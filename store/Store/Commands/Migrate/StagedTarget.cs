@@ -28,6 +28,8 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public int MaxBatchBytes => 16 << 20;
 
+    public uint SliceKeys => 0;
+
     public long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
