@@ -1,15 +1,19 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Grpc.Net.Client;
+using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Kubernetes.Tests;
 
 /// <summary>Restores deleted and modified objects through a real API server, each test in its own namespace.</summary>
 [Soak(Shard.KubernetesOnStore)]
-public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper output)
-    : IClassFixture<UndoCluster>
+public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper output) : IClassFixture<UndoCluster>
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -237,6 +241,160 @@ public sealed partial class KubernetesUndoTests(UndoCluster cluster, ITestOutput
             await cluster.RunAsync($"store show {UndoCluster.Prefix} --at {before}")
         );
         await cluster.RunAsync("kubectl delete -f -", UndoManifests.StoredInOtherVersions);
+    }
+
+    [Fact]
+    public async Task Restrictions_apply_first_and_objects_follow_the_fate_of_their_pods()
+    {
+        await cluster.RunAsync(
+            "kubectl create namespace batch; kubectl -n batch create role maps --verb='*' --resource=configmaps;"
+                + " kubectl -n batch create rolebinding maps --role=maps --user=maps"
+        );
+        await cluster.UntilAsync("kubectl -n batch apply -f -", UndoManifests.Batch);
+        await cluster.UntilAsync("kubectl -n batch get pods -l job-name -o name | grep -q .");
+        var driver = (await cluster.GetAsync("-n batch pod driver"))["metadata"]!;
+        var worker = (await cluster.GetAsync("-n batch pods -l job-name"))["items"]![0]!["metadata"]!;
+        var owned = new (string Version, string Kind, string Name, JsonNode Pod)[]
+        {
+            ("v1", "ConfigMap", "driver", driver),
+            ("v1", "ConfigMap", "worker", worker),
+            ("networking.k8s.io/v1", "NetworkPolicy", "deny", worker),
+        }.Select(each =>
+            $"apiVersion: {each.Version}\nkind: {each.Kind}\nmetadata:\n  name: {each.Name}\n  ownerReferences:"
+            + $" [{{apiVersion: v1, kind: Pod, name: {each.Pod["name"]}, uid: {each.Pod["uid"]}}}]"
+        );
+        await cluster.RunAsync(
+            "kubectl -n batch create -f -; kubectl -n batch create quota cap --hard=services=1",
+            string.Join("\n---\n", owned)
+        );
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync(
+            """kubectl -n batch patch job report -p '{"spec":{"activeDeadlineSeconds":1}}';"""
+                + " kubectl -n batch wait --for=condition=Failed job/report --timeout=60s;"
+                + " kubectl -n batch delete jobs,pods,services,quota,networkpolicies,configmaps --all"
+        );
+
+        var stopped = await RestoreAsync($"-n batch --at {before} --yes --as maps", exitCode: 1);
+        Assert.Equal(["create", "failed"], stopped["configmaps/batch/driver"]);
+        Assert.Empty(await cluster.RunAsync("kubectl -n batch get configmap driver --ignore-not-found"));
+        var statuses = await RestoreAsync($"-n batch --at {before} --yes", exitCode: 1);
+        Assert.Equal(["create", "restored"], statuses["services/specs/batch/a"]);
+        Assert.Equal(["create", "failed"], statuses["services/specs/batch/b"]);
+        Assert.Equal(["create", "restored"], statuses["networkpolicies/batch/deny"]);
+        Assert.Equal(["create", "restored"], statuses["configmaps/batch/driver"]);
+        Assert.Equal(["skip"], statuses["configmaps/batch/worker"]);
+        Assert.Equal(["skip"], statuses["jobs/batch/report"]);
+    }
+
+    [Fact]
+    public async Task The_next_run_rolls_back_an_interrupted_decryption()
+    {
+        await cluster.RunAsync(
+            "kubectl create namespace torn; kubectl -n torn create secret generic a --from-literal=pin=1"
+        );
+        using var channel = GrpcChannel.ForAddress(cluster.Store[0].ClientUrl);
+        var store = new KV.KVClient(channel);
+        var read = new RangeRequest { Key = ByteString.CopyFromUtf8(UndoCluster.Prefix + "secrets/torn/a") };
+        var old = (await store.RangeAsync(read, cancellationToken: Cancellation)).Kvs[0];
+        await cluster.RunAsync("""kubectl -n torn patch secret a -p '{"stringData":{"pin":"2"}}'""");
+        var live = (await store.RangeAsync(read, cancellationToken: Cancellation)).Kvs[0];
+        var record = ByteString.CopyFromUtf8(UndoCluster.Prefix + "store-restore-undo:secrets%2Ftorn%2Fa");
+        var interrupted = new TxnRequest
+        {
+            Success =
+            {
+                new RequestOp
+                {
+                    RequestPut = new() { Key = old.Key, Value = old.Value },
+                },
+                new RequestOp
+                {
+                    RequestPut = new() { Key = record, Value = live.ToByteString() },
+                },
+            },
+        };
+        await store.TxnAsync(interrupted, cancellationToken: Cancellation);
+
+        var statuses = await RestoreAsync($"-n torn --resource secrets --at {old.ModRevision} --yes");
+
+        Assert.Equal(["replace", "restored"], statuses["secrets/torn/a"]);
+        Assert.Empty((await store.RangeAsync(new() { Key = record }, cancellationToken: Cancellation)).Kvs);
+    }
+
+    [Fact]
+    public async Task The_console_proxy_finds_a_deleted_namespace_and_restores_it_without_sending_Secret_data()
+    {
+        await cluster.RunAsync(
+            "kubectl create namespace stall; kubectl -n stall create configmap menu --from-literal=tea=green;"
+                + " kubectl -n stall create secret generic till --from-literal=pin=86427531;"
+                + " kubectl delete namespace stall"
+        );
+        await using var console = await ConsoleProcess.StartAsync([
+            $"--endpoints={cluster.Store[0].ClientUrl}",
+            $"--kubeconfig={cluster.Kubeconfig}",
+        ]);
+        await console.OpenSessionAsync();
+        var group = await DeletionAsync();
+        Assert.Equal(("NAMESPACE_DELETION", "stall"), ((string?)group["type"], (string?)group["namespace"]));
+        Assert.Contains(group["resources"]!.AsArray(), each => (string?)each!["resource"] == "secrets");
+
+        var request = new JsonObject
+        {
+            ["prefix"] = (string?)group["prefix"],
+            ["namespace"] = "stall",
+            ["revision"] = (string?)group["restore_revision"],
+            ["only_deleted"] = true,
+        };
+        var plan = await console.PostAsync("/local/restore/plan", request.ToJsonString());
+        output.WriteLine(plan.Text);
+        Assert.Contains("tea: green", (string?)Entry("menu")["after"], StringComparison.Ordinal);
+        Assert.Contains("***", (string?)Entry("till")["after"], StringComparison.Ordinal);
+
+        var apply = $$"""{"plan":"{{plan.Json["plan"]}}"}""";
+        var progress = await console.PostAsync("/local/restore/apply", apply);
+        output.WriteLine(progress.Text);
+        Assert.Equal((true, null), ((bool?)progress.Json["result"]!["done"], progress.Json["result"]!["failed"]));
+        var pin = (string)(await cluster.GetAsync("-n stall secret till"))["data"]!["pin"]!;
+        Assert.Equal("86427531", Encoding.UTF8.GetString(Convert.FromBase64String(pin)));
+        Assert.DoesNotContain(pin, plan.Text + progress.Text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Conflict, (await console.PostAsync("/local/restore/apply", apply)).Status);
+
+        JsonNode Entry(string name) => plan.Json["objects"]!.AsArray().Single(each => (string?)each!["name"] == name)!;
+
+        async Task<JsonNode> DeletionAsync()
+        {
+            const string query = """{"key":"AA==","range_end":"AA==","namespace":"stall","deletions_only":true}""";
+            var activity = await console.PostAsync("/v3/history/activity", query);
+            output.WriteLine(activity.Text);
+            return Assert.Single(activity.Json["result"]!["groups"]!.AsArray())!;
+        }
+    }
+
+    [Fact]
+    public async Task A_deleted_namespace_is_restored_in_the_web_console()
+    {
+        await cluster.RunAsync(
+            $"kubectl create namespace kiosk; kubectl -n kiosk create deployment old --image={cluster.Image}"
+                + " --replicas=0; kubectl -n kiosk delete deployment old"
+        );
+        await cluster.RunAsync(
+            "kubectl create namespace market; kubectl -n market create configmap prices --from-literal=apple=3;"
+                + " kubectl -n market create secret generic bank --from-literal=pin=1234;"
+                + $" kubectl -n market create deployment web --image={cluster.Image};"
+                + " kubectl -n market expose deployment web --port=80; kubectl delete namespace market"
+        );
+        var member = cluster.Store[0].ClientUrl;
+        await using var console = await ConsoleProcess.StartAsync([
+            $"--endpoints={member}",
+            $"--kubeconfig={cluster.Kubeconfig}",
+        ]);
+
+        await BrowserStory.RunAsync("kubernetes.js", member, console.Link.AbsoluteUri);
+
+        const string Data = "kubectl -n market get configmap/prices secret/bank -o jsonpath='{.items[*].data.*}'";
+        Assert.Equal("3 MTIzNA==", (await cluster.RunAsync(Data)).Trim());
+        await cluster.RunAsync("kubectl -n kiosk get deployment old");
+        await cluster.UntilAsync("kubectl -n market rollout status deployment/web --timeout=10s");
     }
 
     const string LedgerIsBound = "kubectl -n bank wait --for=jsonpath='{.status.phase}'=Bound pvc/ledger --timeout=20s";
