@@ -3,7 +3,6 @@ using Store.Node.Clocks;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Node.Persistence;
-using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Hosting;

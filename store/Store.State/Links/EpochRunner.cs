@@ -1,4 +1,3 @@
-using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft;
 using Store.State.Keyspaces;

@@ -1,7 +1,6 @@
 using System.Text;
 using Store.Protocol.Etcdserverpb;
 using Store.State.Mvcc;
-using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State.Requests;

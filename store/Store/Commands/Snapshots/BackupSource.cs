@@ -78,7 +78,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     /// Unpacks the backups, which detects corruption before any data is restored. If a backup is corrupt, the error
     /// suggests an earlier recovery point.
     /// </summary>
-    async Task<UnpackedBackups> UnpackAsync(
+    static async Task<UnpackedBackups> UnpackAsync(
         RecoveryPlan plan,
         CatalogContent content,
         BackupReader reader,
