@@ -76,6 +76,15 @@ public static class CommandOptions
             ? format
             : throw Invalid(WriteOut, $"one of {string.Join(", ", Formats)}", format);
 
+    /// <summary>Reads the output format of a command that supports only simple and json.</summary>
+    public static bool IsJson(this ParseResult parsed, Option<string> option) =>
+        parsed.GetValue(option) switch
+        {
+            null or "simple" => false,
+            "json" => true,
+            var format => throw Invalid(option, "simple or json", format),
+        };
+
     public static long? GetNumber(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is { } text ? ParseNumber(option, text) : null;
 

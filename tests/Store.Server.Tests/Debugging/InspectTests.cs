@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
@@ -10,6 +11,17 @@ namespace Store.Server.Tests;
 public sealed class InspectTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Inspect_prints_a_summary_as_JSON()
+    {
+        await using var store = await MemberProcess.StartSingleAsync();
+        string[] command = ["inspect", $"--data-dir={store.DataDirectory}", "-o", "json"];
+        var summary = JsonElement.Parse((await Commands.RunAsync(Binaries.Store, command, null, Token)).Output);
+        Assert.True(summary.GetProperty("inUse").GetBoolean());
+        Assert.False(summary.GetProperty("damaged").GetBoolean());
+        Assert.True(summary.GetProperty("log").GetProperty("lastIndex").GetInt64() > 0);
+    }
 
     [Fact]
     public async Task Inspect_reports_on_a_running_or_stopped_member_without_modifying_its_directory()

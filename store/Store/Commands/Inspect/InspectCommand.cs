@@ -22,6 +22,10 @@ static class InspectCommand
 
     static readonly Option<string> Entries = CommandOptions.Value("--entries", "N", "Show the last N log entries.", 10);
 
+    static readonly Option<string> Format = Vocabulary.OutputFormat(
+        "Output format: simple (default), or json for a summary without log entries, prefixes and tenants."
+    );
+
     public static Command Create()
     {
         var command = new Command("inspect", Description)
@@ -29,6 +33,7 @@ static class InspectCommand
             DataDirectoryOptions.DataDir,
             DataDirectoryOptions.WalDir,
             Entries,
+            Format,
         };
         command.SetAction(Run);
         return command;
@@ -37,10 +42,20 @@ static class InspectCommand
     static void Run(ParseResult parsed)
     {
         var entries = (int)Math.Min(parsed.GetNumber(Entries)!.Value, int.MaxValue);
+        var isJson = parsed.IsJson(Format);
         using var directory = InspectedDirectory.Read(
             DataDirectoryOptions.DataDirectory(parsed),
             DataDirectoryOptions.WalDirectory(parsed)
         );
+        var (state, error) = Open(directory);
+        if (isJson)
+            Console.WriteLine(InspectionJson.Serialize(directory, state, error?.Message));
+        else
+            WriteReport(directory, state, error, entries);
+    }
+
+    static void WriteReport(InspectedDirectory directory, StateMachine? state, Exception? error, int entries)
+    {
         var report = new InspectionReport(Console.Out);
         report.Section("DIRECTORY", directory.Path);
         if (directory.InUse)
@@ -55,7 +70,6 @@ static class InspectCommand
             report.Section("LOG", DescribeAbsence(directory, directory.LogError));
         if (directory.QuarantinedLog is { } oldLog)
             report.Line($"An incomplete rebuild quarantined the previous WAL in {oldLog}.");
-        var (state, error) = Open(directory);
         var problem = error?.Message;
         if (state is not null)
             report.State(state);

@@ -87,7 +87,7 @@ static class SalvageCommand
             report = WriteMember(salvage, parsed);
         var json = SalvageJson.Serialize(report);
         File.WriteAllText(report.SavedAt, json + "\n");
-        if (parsed.GetValue(Format) == "json")
+        if (parsed.IsJson(Format))
             Console.WriteLine(json);
         else
             report.Write(Console.Out);
@@ -102,8 +102,7 @@ static class SalvageCommand
             );
         if (!parsed.IsSpecified(OutputDir))
             throw new ConfigurationException("--output-dir is required; it specifies the data directory to create");
-        if (parsed.GetValue(Format) is { } format and not ("simple" or "json"))
-            throw new ConfigurationException($"--output must be simple or json, not '{format}'");
+        _ = parsed.IsJson(Format);
         _ = parsed.GetNumber(BumpRevision);
     }
 
