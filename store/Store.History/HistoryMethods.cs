@@ -3,7 +3,7 @@ using Store.Api;
 using Store.History.Backups;
 using Store.History.Service;
 using Store.History.Tenants;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;

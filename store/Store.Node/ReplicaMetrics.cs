@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Store.Node.Configuration;
+using Store.Node.Loop;
 using Store.Node.Maintenance;
-using Store.Node.Replication;
 using Store.Node.Versioning;
 using Store.State.Quotas;
 using Store.Telemetry.Metrics;

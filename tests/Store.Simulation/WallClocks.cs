@@ -92,7 +92,7 @@ sealed class WallClocks(World world)
             .Distinct()
             .Select(pair =>
                 $"\n  revision {pair.Revision} at {pairs[pair.Revision.Value].TrueMs - Start}:"
-                + $" time {pair.TimeMs - Start}, epoch {pair.Epoch}, offset {pair.OffsetMs}"
+                + $" time {pair.TimeMs - Start}, era {pair.Era}, offset {pair.OffsetMs}"
             );
         return new(
             $"the time {time - Start} ms maps to {string.Join(", ", found)}, but {reason}{string.Concat(recorded)}"

@@ -153,9 +153,9 @@ public sealed class BackupCreator(
             Points =
             [
                 .. head.EarlierPoints.Select(each =>
-                    PointOf(each.Revision, each.TimeMs, each.ClockEpoch, each.ClockOffsetMs)
+                    PointOf(each.Revision, each.TimeMs, each.ClockEra, each.ClockOffsetMs)
                 ),
-                PointOf(head.Revision, head.TimeMs, head.ClockEpoch, head.ClockOffsetMs),
+                PointOf(head.Revision, head.TimeMs, head.ClockEra, head.ClockOffsetMs),
             ],
             PlainBytes = head.SizeBytes,
             Parts = [],
@@ -163,8 +163,8 @@ public sealed class BackupCreator(
         };
     }
 
-    static RecoveryPoint PointOf(long revision, long timeMs, uint epoch, long offsetMs) =>
-        new(revision, DateTimeOffset.FromUnixTimeMilliseconds(timeMs)) { Epoch = epoch, OffsetMs = offsetMs };
+    static RecoveryPoint PointOf(long revision, long timeMs, uint era, long offsetMs) =>
+        new(revision, DateTimeOffset.FromUnixTimeMilliseconds(timeMs)) { Era = era, OffsetMs = offsetMs };
 
     static async Task SaveAsync(
         SnapshotStream copy,

@@ -57,6 +57,6 @@ public sealed record AmbiguousPeriod(DateTimeOffset From, DateTimeOffset Until, 
     }
 
     static bool IsRegular(RecoveryPoint point, RecoveryPoint next) =>
-        (point.Epoch, point.OffsetMs) == (next.Epoch, next.OffsetMs)
+        (point.Era, point.OffsetMs) == (next.Era, next.OffsetMs)
         && (next.Time - point.Time).TotalMilliseconds is >= 0 and < Timeline.ImplausibleMs;
 }

@@ -78,7 +78,7 @@ static class BackupTimeline
     /// <summary>Builds a timeline in which the position of each point is its index plus one.</summary>
     public static Timeline Build(IReadOnlyList<BackupPoint> points, DateTimeOffset now)
     {
-        List<ClockRun> runs = [];
+        List<TimestampRun> runs = [];
         foreach (var each in points)
         {
             var time = each.TimeMs;
@@ -86,7 +86,7 @@ static class BackupTimeline
             // differ slightly.
             if (runs is [.., var last] && last.LastMs - time is > 0 and <= Timeline.ToleranceMs)
                 time = last.LastMs;
-            runs.Add(new(time, time, runs.Count + 1, each.Point.Epoch, each.Point.OffsetMs));
+            runs.Add(new(time, time, runs.Count + 1, each.Point.Era, each.Point.OffsetMs));
         }
         return new(runs, now.ToUnixTimeMilliseconds());
     }

@@ -40,7 +40,7 @@ static class RetentionClock
                 maxGap = RecentGapMs;
             if (previous is { } last)
             {
-                if (each.Point.Epoch == last.Point.Epoch)
+                if (each.Point.Era == last.Point.Era)
                     measured += each.Point.OffsetMs - last.Point.OffsetMs;
                 assumed = EstimateClockError(
                     time - measured - last.TimeMs,

@@ -18,9 +18,9 @@ public enum BackupKind
 /// </summary>
 public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
 {
-    /// <summary>See <see cref="State.Time.TimedRevision.Epoch"/>.</summary>
+    /// <summary>See <see cref="State.Time.TimedRevision.Era"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public uint Epoch { get; init; }
+    public uint Era { get; init; }
 
     /// <summary>See <see cref="State.Time.TimedRevision.OffsetMs"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

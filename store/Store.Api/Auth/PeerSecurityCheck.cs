@@ -1,6 +1,6 @@
 using System.Net;
 using Store.Net;
-using Store.Node.Replication;
+using Store.Node.Loop;
 
 namespace Store.Api.Auth;
 

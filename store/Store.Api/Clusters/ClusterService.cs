@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Store.Api.Auth;
 using Store.Node.Configuration;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Api.Watches;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.V3electionpb;

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Store.Api.Kv;
 using Store.Api.Leases;
 using Store.Api.Watches;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Store.Api.Maintenance;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Http;
 using Store.Rpc.Wire;

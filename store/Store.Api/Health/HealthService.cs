@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using Grpc.Core;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.GrpcHealth;
 using Store.Rpc.Calls;
 using Store.State.Replicas;

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Raft.Hosting;
 using Store.Rpc.FlowControl;
 using Store.State.Engine;

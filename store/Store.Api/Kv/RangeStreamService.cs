@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;

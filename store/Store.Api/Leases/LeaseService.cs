@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -114,7 +114,7 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
             // The page may list keys that a sliced command has yet to delete.
             if (view.Incomplete is { } sliced && page.Any(key => sliced.Keys.Contains(key.Span)))
             {
-                if (await node.UnlockedViewAsync(next => IsStill(next, sliced), call.Aborted) is null)
+                if (await node.UnlockedViewAsync(next => IsIncomplete(next, sliced), call.Aborted) is null)
                     return StoreError.Timeout;
                 continue;
             }
@@ -129,7 +129,7 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
             call.Aborted.ThrowIfCancellationRequested();
         }
 
-        static bool IsStill(StateView view, IncompleteRevision sliced) => view.CompleteRevision < sliced.Revision;
+        static bool IsIncomplete(StateView view, IncompleteRevision sliced) => view.CompleteRevision < sliced.Revision;
     }
 
     /// <summary>

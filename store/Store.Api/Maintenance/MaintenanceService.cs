@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Store.Api.Kv;
+using Store.Node.Loop;
 using Store.Node.Maintenance;
-using Store.Node.Replication;
 using Store.Node.Versioning;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;

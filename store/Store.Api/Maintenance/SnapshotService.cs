@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;

@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.State;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.State;

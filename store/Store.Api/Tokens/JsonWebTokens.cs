@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Security;
 using Store.State;
 

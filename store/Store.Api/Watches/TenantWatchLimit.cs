@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 
@@ -22,7 +22,7 @@ sealed class TenantWatchLimit(RpcCall call, INode node)
     }
 
     /// <summary>Returns whether a stream with the given number of watchers may create another.</summary>
-    public bool AdmitsAnother(int watchers)
+    public bool CanAddWatcher(int watchers)
     {
         Count(watchers);
         var tenants = node.View.Auth.Tenants;

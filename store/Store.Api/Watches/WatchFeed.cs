@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.State.Mvcc;
 using Store.State.Watch;
 

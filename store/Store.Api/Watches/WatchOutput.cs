@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Raft.Hosting;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;

@@ -229,7 +229,7 @@ sealed class WatchSession : IDisposable
     /// <summary>Runs under the hub's lock, so concurrent streams cannot exceed the tenant's limit together.</summary>
     void Create(WatchStream stream, WatchSpec spec)
     {
-        if (spec.Denied == StoreError.None && WatchLimit?.AdmitsAnother(stream.WatcherCount) == false)
+        if (spec.Denied == StoreError.None && WatchLimit?.CanAddWatcher(stream.WatcherCount) == false)
             spec = spec with { Denied = StoreError.TenantWatchLimit };
         stream.Create(spec);
         WatchLimit?.Count(stream.WatcherCount);

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Store.Api.Maintenance;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Node.Versioning;
 using Store.Protocol.Backup;
 using Store.Rpc.Calls;
@@ -114,7 +114,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         {
             Revision = timestamp.Revision.Value,
             TimeMs = timestamp.TimeMs,
-            ClockEpoch = timestamp.Epoch,
+            ClockEra = timestamp.Era,
             ClockOffsetMs = timestamp.OffsetMs,
         };
 
@@ -131,7 +131,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             Checksum = pinned.RevisionChecksum(view.Revision),
             SizeBytes = layout.SizeBytes + SnapshotService.HashBytes,
             TimeMs = now.TimeMs,
-            ClockEpoch = now.Epoch,
+            ClockEra = now.Era,
             ClockOffsetMs = now.OffsetMs,
             Version = ServerVersion.Product,
             Incarnation = view.Cluster.Incarnation,

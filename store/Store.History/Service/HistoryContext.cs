@@ -3,7 +3,7 @@ using Grpc.Core;
 using Store.Api;
 using Store.History.Backups;
 using Store.History.Kubernetes;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Rpc.Calls;

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Store.History.Backups;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.Security;

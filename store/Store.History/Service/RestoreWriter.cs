@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Store.Api;
 using Store.History.Kubernetes;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;

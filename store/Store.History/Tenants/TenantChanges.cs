@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Store.History.Service;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.History;

@@ -2,7 +2,7 @@ using Grpc.Core;
 using Store.Api.Tenants;
 using Store.History.Backups;
 using Store.History.Service;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;

@@ -4,7 +4,7 @@ using Store.Api;
 using Store.Api.Tenants;
 using Store.History.Backups;
 using Store.History.Service;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;

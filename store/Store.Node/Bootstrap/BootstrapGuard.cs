@@ -1,6 +1,6 @@
 using Store.Node.Configuration;
+using Store.Node.Loop;
 using Store.Node.Peers;
-using Store.Node.Replication;
 using Store.Raft;
 using Store.Raft.Messages;
 

@@ -1,5 +1,5 @@
 using Store.Node.Configuration;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.State.Mvcc;
 
 namespace Store.Node.Maintenance;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Clocks;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Membership;

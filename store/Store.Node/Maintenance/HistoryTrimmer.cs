@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Clocks;
 using Store.Node.Configuration;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
@@ -67,17 +67,17 @@ sealed class HistoryTrimmer(
             )
                 return expired;
         }
-        return (view.Applied, view.IsCompacting) == relieved && !isDue ? null : Relieve(view);
+        return (view.Applied, view.IsCompacting) == relieved && !isDue ? null : TrimUnderPressure(view);
     }
 
-    TrimHistory? Relieve(StateView view)
+    TrimHistory? TrimUnderPressure(StateView view)
     {
         var policy = new RetentionPolicy(
             MaxBytes(view),
             options.Memory.State,
             options.AutoCompactionMode != AutoCompactionMode.Off
         );
-        var trim = policy.Relieve(view, () => RevisionAt(view, RecentAge));
+        var trim = policy.TrimUnderPressure(view, () => RevisionAt(view, RecentAge));
         relieved =
             trim is null && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes
                 ? (view.Applied, view.IsCompacting)

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Store.Node.Bootstrap;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Raft;
 using Store.Raft.Recovery;
 using Store.State;

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Configuration;
+using Store.Node.Loop;
 using Store.Node.Persistence;
-using Store.Node.Replication;
 using Store.Raft;
 using Store.Storage;
 using Store.Storage.Data;

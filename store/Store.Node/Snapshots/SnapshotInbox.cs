@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Logging;
+using Store.Node.Loop;
 using Store.Node.Peers;
-using Store.Node.Replication;
 using Store.Protocol;
 using Store.Raft;
 using Store.Raft.Log;

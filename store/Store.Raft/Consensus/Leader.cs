@@ -2,7 +2,7 @@ using Store.Raft.Hosting;
 using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Messages;
-using Store.Raft.Replication;
+using Store.Raft.Tracking;
 
 namespace Store.Raft.Consensus;
 
@@ -12,7 +12,7 @@ namespace Store.Raft.Consensus;
 /// </summary>
 sealed class Leader : Role
 {
-    readonly Replicator replicator;
+    readonly LogReplicator replicator;
     readonly ReadRounds reads = new();
 
     /// <summary>

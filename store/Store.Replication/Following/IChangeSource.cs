@@ -3,7 +3,7 @@ using Store.Protocol.Replication;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// What a <see cref="Follower"/> copies: a cluster, one of its tenants, a backup location or etcd. The methods
+/// What a <see cref="LinkWorker"/> copies: a cluster, one of its tenants, a backup location or etcd. The methods
 /// correspond to those of <c>ReplicationSource</c> in replication.proto, and throw <see cref="ReplicationException"/>.
 /// They must not wait indefinitely for an unreachable source.
 /// </summary>

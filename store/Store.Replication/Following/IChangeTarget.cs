@@ -7,7 +7,7 @@ using Store.State.Views;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// The state that a <see cref="Follower"/> writes to, together with its clock and its randomness. It is a running
+/// The state that a <see cref="LinkWorker"/> writes to, together with its clock and its randomness. It is a running
 /// member, the data directory of a migration, or a simulated member.
 /// </summary>
 public interface IChangeTarget

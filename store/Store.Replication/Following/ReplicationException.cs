@@ -4,7 +4,7 @@ using Store.State.Links;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// Ends one session of a <see cref="Follower"/>. The message is one line that states the problem and the remedy.
+/// Ends one session of a <see cref="LinkWorker"/>. The message is one line that states the problem and the remedy.
 /// </summary>
 public sealed class ReplicationException(ProblemReason reason, string message, Exception? inner = null)
     : Exception(message, inner)

@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replication;
 using Store.State.Keyspaces;
 using Store.Telemetry.Metrics;

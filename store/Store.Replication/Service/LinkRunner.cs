@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.Replication.Sources;
@@ -7,7 +7,7 @@ using Store.State.Keyspaces;
 
 namespace Store.Replication.Service;
 
-/// <summary>Runs a <see cref="Follower"/> for each link while this member is the leader.</summary>
+/// <summary>Runs a <see cref="LinkWorker"/> for each link while this member is the leader.</summary>
 public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory sources, ILogger logger)
 {
     /// <summary>The interval between leadership checks, and between attempts to open a source.</summary>
@@ -86,7 +86,7 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
             catch (Exception failure)
             {
                 if (!canceled.IsCancellationRequested)
-                    ReplicationLog.FollowerFailed(logger, failure);
+                    ReplicationLog.WorkerFailed(logger, failure);
             }
             await target.DelayAsync(CheckInterval, canceled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -106,16 +106,17 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
         }
         using (open)
         {
-            // The follower runs even if the source cannot be opened, to report the error and to process a cancellation.
-            var follower = new Follower(open?.Source ?? new UnusableSource(unusable!), target, tenant);
-            await (open is null ? follower.RunOnceAsync(canceled) : follower.RunAsync(canceled));
+            // The link worker runs even if the source cannot be opened, to report the error and to process a
+            // cancellation.
+            var worker = new LinkWorker(open?.Source ?? new UnusableSource(unusable!), target, tenant);
+            await (open is null ? worker.RunOnceAsync(canceled) : worker.RunAsync(canceled));
         }
     }
 
     /// <summary>
-    /// The settings with which a follower was started. A change of them restarts the follower, which interrupts a call
-    /// to a source that does not respond. They exclude a switchover request, because a restart would discard a running
-    /// copy.
+    /// The settings with which a link worker was started. A change of them restarts the link worker, which interrupts a
+    /// call to a source that does not respond. They exclude a switchover request, because a restart would discard a
+    /// running copy.
     /// </summary>
     sealed record Job(ulong Link, Source? Source, (LinkIntent, bool)? Cancellation, bool IsMonitoring);
 }

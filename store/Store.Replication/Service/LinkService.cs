@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
@@ -20,7 +20,7 @@ namespace Store.Replication.Service;
 
 /// <summary>
 /// Implements <c>storecluster.replication.ReplicationService</c>. The methods check a request and record it in the log.
-/// The leader's <see cref="Follower"/> carries it out.
+/// The leader's <see cref="LinkWorker"/> carries it out.
 /// </summary>
 public sealed class LinkService(
     MemberIdentity identity,
@@ -152,7 +152,10 @@ public sealed class LinkService(
             return null;
         var planner = info is null ? null : new LinkPlanner(view, info, target.QuotaBytes);
         var problem = unusable ?? planner!.Plan(view.Replication.Cluster).Problem;
-        if (planner is { HasRival: true } && (problem is not null || view.Replication.Role == ClusterRole.Fenced))
+        if (
+            planner is { HasCompetingPrimary: true }
+            && (problem is not null || view.Replication.Role == ClusterRole.Fenced)
+        )
             throw new RpcException(
                 Rejected(
                     "the source is serving as the primary, and a failover would leave two primaries;"

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Store.Api;
 using Store.Api.Tenants;
 using Store.Node.Configuration;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
@@ -14,7 +14,7 @@ using Store.State.Views;
 namespace Store.Replication.Service;
 
 /// <summary>
-/// Lets a follower write to a running member. A tenant's changes yield to the other tenants' requests.
+/// Lets a link worker write to a running member. A tenant's changes yield to the other tenants' requests.
 /// </summary>
 public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options, TimeProvider time) : IChangeTarget
 {
@@ -45,8 +45,8 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
 
     public async Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken)
     {
-        // The follower's last step has waited for the slices. Since then, only other tenants can have started a sliced
-        // command, which does not affect the tenant's keys.
+        // The link worker's last step has waited for the slices. Since then, only other tenants can have started a
+        // sliced command, which does not affect the tenant's keys.
         using var pinned = node.View.Pin();
         return await HashAsync(
             onPage => ContentHash.Of(pinned, tenant, pinned.View.Revision.Value, after, onPage),

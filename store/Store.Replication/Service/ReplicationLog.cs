@@ -32,7 +32,7 @@ static partial class ReplicationLog
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "replication failed unexpectedly; retrying")]
-    public static partial void FollowerFailed(ILogger logger, Exception exception);
+    public static partial void WorkerFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "cluster role changed")]
     static partial void RoleChanged(ILogger logger, ClusterRole role, ulong epoch, long revision);

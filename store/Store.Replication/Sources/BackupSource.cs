@@ -57,8 +57,8 @@ sealed class BackupSource : IChangeSource
 
     public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
     {
-        // Limit the rate of listings, because a follower that is blocked or whose cluster has been promoted calls this
-        // method in a loop.
+        // Limit the rate of listings, because a link worker that is blocked or whose cluster has been promoted calls
+        // this method in a loop.
         if (describedAt != 0 && PollInterval - Stopwatch.GetElapsedTime(describedAt) is { Ticks: > 0 } pause)
             await Task.Delay(pause, cancellationToken);
         describedAt = Stopwatch.GetTimestamp();
@@ -182,7 +182,10 @@ sealed class BackupSource : IChangeSource
         Close();
         current = opened;
         // A target adopts the source's epochs before it has the revisions that precede them.
-        if (Lineage.Compare(described?.Epochs ?? [], opened.Epochs) is not (Kinship.Same or Kinship.Older))
+        if (
+            Lineage.Compare(described?.Epochs ?? [], opened.Epochs)
+            is not (LineageRelation.Same or LineageRelation.Older)
+        )
             throw Changed("the source was promoted");
     }
 
@@ -214,7 +217,7 @@ sealed class BackupSource : IChangeSource
         }
     }
 
-    /// <summary>Ends the session, so that the follower compares its data with the source again.</summary>
+    /// <summary>Ends the session, so that the link worker compares its data with the source again.</summary>
     ReplicationException Changed(string message)
     {
         Close();

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.SlowLog;

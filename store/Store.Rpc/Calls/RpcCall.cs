@@ -100,8 +100,8 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The permit from the request limiter, if the call has acquired a permit.</summary>
     public FairLimiter.Permit? Permit { get; set; }
 
-    /// <summary>The permit from <see cref="BulkWrites.Turns"/>, if the call had to wait for its turn.</summary>
-    public FairLimiter.Permit? Turn { get; set; }
+    /// <summary>The permit from <see cref="BulkWrites.Limiter"/>, if the call was throttled.</summary>
+    public FairLimiter.Permit? BulkPermit { get; set; }
 
     /// <summary>
     /// Charges memory to the client until the call completes. Returns <c>false</c> if the client has exhausted its

@@ -24,12 +24,12 @@ public sealed class BulkWrites(TimeProvider time)
     long? otherLightAt;
 
     /// <summary>The limiter that allows each tenant one bulk write at a time.</summary>
-    public FairLimiter Turns { get; } =
+    public FairLimiter Limiter { get; } =
         new(new FairLimits(PerClient: 1, PerClientContended: 1, Total: int.MaxValue, ContentionWindow: 0), time);
 
-    /// <summary>Records a write and returns whether it must acquire a permit from <see cref="Turns"/>.</summary>
+    /// <summary>Records a write and returns whether it must acquire a permit from <see cref="Limiter"/>.</summary>
     /// <param name="cost">See <see cref="FlowController.RequestCost"/>.</param>
-    public bool MustTakeTurns(TenantShare share, long cost)
+    public bool ShouldThrottle(TenantShare share, long cost)
     {
         var now = time.GetTimestamp();
         lock (gate)

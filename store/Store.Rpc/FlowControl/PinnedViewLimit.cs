@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Wire;
 using Store.State;

@@ -40,7 +40,7 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
     {
         Dispose();
         var hasPermit = false;
-        var progress = new Progress();
+        var scan = new ScanState();
         var started = 0L;
         ITimer? timer = null;
         try
@@ -48,13 +48,13 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
             while (true)
             {
                 var reading = body.ReadAsync(cancellationToken);
-                if (!reading.IsCompleted && timer is null && (isFirst || progress.ScannedBytes > 0))
+                if (!reading.IsCompleted && timer is null && (isFirst || scan.ScannedBytes > 0))
                 {
                     started = time.GetTimestamp();
                     timer = time.CreateTimer(CancelRead, body, limits.Time, Timeout.InfiniteTimeSpan);
                 }
                 var read = await reading;
-                if (TryConsume(read, ref progress, out var value))
+                if (TryConsume(read, ref scan, out var value))
                 {
                     isFirst = false;
                     return value;
@@ -63,7 +63,7 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
                 // read.
                 if (read.IsCanceled && timer is not null && time.GetElapsedTime(started) >= limits.Time)
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
-                if (hasPermit || progress.ScannedBytes <= GrpcFrame.SmallMessageBytes)
+                if (hasPermit || scan.ScannedBytes <= GrpcFrame.SmallMessageBytes)
                     continue;
                 memory = await Limiter.AcquireAsync(cancellationToken, limits.Bytes);
                 hasPermit = true;
@@ -91,7 +91,7 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
     /// Returns <c>true</c> if a complete value was parsed or the input has ended. At the end of the input,
     /// <paramref name="value"/> is <c>null</c>.
     /// </summary>
-    bool TryConsume(ReadResult read, ref Progress progress, out JsonDocument? value)
+    bool TryConsume(ReadResult read, ref ScanState scan, out JsonDocument? value)
     {
         var rest = read.Buffer;
         // Set the examined position before running any code that can throw. A pipe read that is never completed would
@@ -100,7 +100,7 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
         value = null;
         try
         {
-            if ((progress.ShouldParse(rest) || read.IsCompleted) && TryRead(ref rest, read.IsCompleted, out value))
+            if ((scan.ShouldParse(rest) || read.IsCompleted) && TryRead(ref rest, read.IsCompleted, out value))
             {
                 examined = rest.Start;
                 return true;
@@ -153,7 +153,7 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
     }
 
     /// <summary>Tracks how much of a partially received value has been scanned.</summary>
-    struct Progress
+    struct ScanState
     {
         JsonValueScanner scanner;
         long parsedAt;

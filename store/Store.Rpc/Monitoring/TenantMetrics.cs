@@ -1,5 +1,5 @@
+using Store.Node.Loop;
 using Store.Node.Maintenance;
-using Store.Node.Replication;
 using Store.Protocol.Tenants;
 using Store.State.Keyspaces;
 using Store.Telemetry.Metrics;

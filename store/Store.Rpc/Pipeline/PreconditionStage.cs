@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Calls;
 using Store.State;
 

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
 using Store.Protocol.V3electionpb;
@@ -77,8 +77,11 @@ sealed class RoleStage : RpcStage
     /// <summary>A watch stream survives a rejected request, so it must be ended explicitly.</summary>
     public override void OnRequestChecked(RpcCall call, RpcResult result)
     {
-        if (result.Failed && call.Method.IsDuplex && (IsElsewhere(result.Error) || HasMoved(call)))
-            call.Stream!.EndWhen(IsElsewhere(result.Error) ? result.Error : StoreError.TenantUnavailable, new(true));
+        if (result.Failed && call.Method.IsDuplex && (IsServedByAnotherCluster(result.Error) || HasMoved(call)))
+            call.Stream!.EndWhen(
+                IsServedByAnotherCluster(result.Error) ? result.Error : StoreError.TenantUnavailable,
+                new(true)
+            );
     }
 
     /// <summary>A standby may have discarded its data while a serializable read was waiting.</summary>
@@ -101,7 +104,7 @@ sealed class RoleStage : RpcStage
 
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);
 
-    static bool IsElsewhere(StoreError error) =>
+    static bool IsServedByAnotherCluster(StoreError error) =>
         error is StoreError.NotPrimary or StoreError.StandbyCopying or StoreError.ClusterFenced;
 
     bool HasMoved(RpcCall call) =>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Calls;
 using Store.Rpc.Monitoring;
 using Store.Rpc.SlowLog;

@@ -1,4 +1,4 @@
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.State;
@@ -21,14 +21,14 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
         // Waiting writes count as long-lived memory, whose threshold leaves room for the tenant's other requests.
         var canWait = call.Connection!.Memory.HasCapacity(MemoryUse.LongLived);
         // A tenant with an explicitly configured write rate may use all of it, so the bulk limit does not apply.
-        var takesTurns =
-            flow.Tenants.Bulk.MustTakeTurns(share, FlowController.RequestCost(call.RequestBytes))
+        var isThrottled =
+            flow.Tenants.Bulk.ShouldThrottle(share, FlowController.RequestCost(call.RequestBytes))
             && call.Method.Flow == FlowClass.Limited
             && call.Tenant!.Record.Limits is not { WriteBytesPerSecond: not 0 };
-        if (takesTurns && (!canWait || flow.Tenants.Bulk.Turns.IsQueueFull(call.Client)))
+        if (isThrottled && (!canWait || flow.Tenants.Bulk.Limiter.IsQueueFull(call.Client)))
             return new(StoreError.TenantWriteRate);
         return limit.Reserve(cost.At(rate), rate, canWait) is not { } delay ? new(StoreError.TenantWriteRate)
-            : delay > TimeSpan.Zero || takesTurns ? WaitAsync(call, limit, delay, cost.At(rate), takesTurns)
+            : delay > TimeSpan.Zero || isThrottled ? WaitAsync(call, limit, delay, cost.At(rate), isThrottled)
             : default;
     }
 
@@ -42,12 +42,18 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
 
     public override void OnEnd(RpcCall call)
     {
-        call.Turn?.Dispose();
-        call.Turn = null;
+        call.BulkPermit?.Dispose();
+        call.BulkPermit = null;
     }
 
     /// <summary>Waits without any permit, so that the write blocks no other request.</summary>
-    async ValueTask<RpcResult> WaitAsync(RpcCall call, WriteRateLimit limit, TimeSpan delay, long cost, bool takesTurns)
+    async ValueTask<RpcResult> WaitAsync(
+        RpcCall call,
+        WriteRateLimit limit,
+        TimeSpan delay,
+        long cost,
+        bool isThrottled
+    )
     {
         var permit = call.Permit;
         permit?.Dispose();
@@ -57,8 +63,8 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
         call.Charge(call.RequestBytes);
         if (delay > TimeSpan.Zero)
             await limit.WaitAsync(delay, cost, call.Aborted);
-        if (takesTurns)
-            call.Turn = await call.AcquireAsync(flow.Tenants.Bulk.Turns);
+        if (isThrottled)
+            call.BulkPermit = await call.AcquireAsync(flow.Tenants.Bulk.Limiter);
         if (permit is not null)
             call.Permit = await call.AcquireAsync(flow.Requests, FlowController.RequestCost(call.RequestBytes));
         return default;

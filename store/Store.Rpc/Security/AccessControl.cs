@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Store.Net.Certificates;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol;
 
 namespace Store.Rpc.SlowLog;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Store.Node.Clocks;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Rpc.FlowControl;
 
 namespace Store.Rpc.SlowLog;

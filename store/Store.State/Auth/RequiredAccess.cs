@@ -132,14 +132,14 @@ public sealed record RequiredAccess(AccessKind Kind)
     public static RequiredAccess ReadLeases(IEnumerable<LeaseId> leases) =>
         new(AccessKind.Keys) { Leases = [.. leases.Select(lease => new LeaseAccess(false, lease))] };
 
-    static RequiredAccess Collect(Action<Accesses> collect)
+    static RequiredAccess Collect(Action<AccessCollector> collect)
     {
-        var found = new Accesses();
+        var found = new AccessCollector();
         collect(found);
         return new(AccessKind.Keys) { Keys = found.Keys.DrainToImmutable(), Leases = found.Leases.DrainToImmutable() };
     }
 
-    sealed class Accesses
+    sealed class AccessCollector
     {
         public ImmutableArray<KeyAccess>.Builder Keys { get; } = ImmutableArray.CreateBuilder<KeyAccess>();
 

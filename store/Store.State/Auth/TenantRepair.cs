@@ -17,7 +17,7 @@ static class TenantRepair
         );
 
     /// <summary>Returns the tenants that cannot exist together with the given tenant.</summary>
-    public static IEnumerable<Tenant> Rivals(TenantDirectory tenants, Tenant tenant) =>
+    public static IEnumerable<Tenant> ConflictingTenants(TenantDirectory tenants, Tenant tenant) =>
         new[] { tenants.Find(tenant.Id), tenants.Find(tenant.Name), tenants.WithRole(tenant.Role) }
             .OfType<Tenant>()
             .Union(tenants.Overlaps(tenant.Keys) ? tenants.All.Where(other => other.Keys.Overlaps(tenant.Keys)) : []);
@@ -26,8 +26,8 @@ static class TenantRepair
         tenant.Record.Endpoint?.ServerNames.Any(name => tenants.WithServerName(name) is not null) == true;
 
     /// <summary>
-    /// Adds a tenant and its role in place of its <see cref="Rivals"/>. It loses its endpoint if another tenant has one
-    /// of the server names.
+    /// Adds a tenant and its role in place of its <see cref="ConflictingTenants"/>. It loses its endpoint if another
+    /// tenant has one of the server names.
     /// </summary>
     /// <param name="users">
     /// The tenant's only users. An existing user keeps its current password, unless that password now belongs to
@@ -37,8 +37,8 @@ static class TenantRepair
     {
         var reassigned = users.Where(user => (auth.TenantOf(user.Name)?.Id ?? tenant.Id) != tenant.Id).ToList();
         auth = auth with { Users = auth.Users.RemoveRange(reassigned.Select(user => user.Name)) };
-        foreach (var rival in Rivals(auth.Tenants, tenant).ToList())
-            auth = WithoutRole(auth, rival.Role) with { Tenants = auth.Tenants.Without(rival) };
+        foreach (var conflicting in ConflictingTenants(auth.Tenants, tenant).ToList())
+            auth = WithoutRole(auth, conflicting.Role) with { Tenants = auth.Tenants.Without(conflicting) };
         if (IsServerNameTaken(auth.Tenants, tenant))
             tenant = tenant.With(record => record.Endpoint = null);
         auth = WithoutRole(auth, tenant.Role);

@@ -67,7 +67,9 @@ static class LinkCommands
         };
     }
 
-    /// <summary>A standby's changes count as history, because it must keep up for as long as the memory lasts.</summary>
+    /// <summary>
+    /// A standby's changes count as history, because it must keep up for as long as the memory lasts.
+    /// </summary>
     static Growth GrowthOf(LinkStep? step) =>
         !HasChanges(step) ? Growth.None
         : step.Tenant == 0 ? Growth.History

@@ -91,8 +91,8 @@ sealed class TenantRestore
 
     void Add(Tenant tenant)
     {
-        if (TenantRepair.Rivals(Auth.Tenants, tenant).FirstOrDefault() is { } rival)
-            throw Invalid($"tenants {rival.Id} and {tenant.Id} have the same ID, name or keys");
+        if (TenantRepair.ConflictingTenants(Auth.Tenants, tenant).FirstOrDefault() is { } conflicting)
+            throw Invalid($"tenants {conflicting.Id} and {tenant.Id} have the same ID, name or keys");
         Require(
             !TenantRepair.IsServerNameTaken(Auth.Tenants, tenant),
             $"tenant {tenant.Id} has the server name of another tenant"
@@ -129,8 +129,8 @@ sealed class TenantRestore
     /// <summary>Returns the tenant with the operation that it had at the restored revision.</summary>
     Tenant Rewind(Tenant tenant)
     {
-        var (latest, fences) = (tenant.Record.Operation, tenant.Record.Fences);
-        var earlier = fences.FirstOrDefault(fence => Spans(fence.StartRevision, fence.EndRevision));
+        var (latest, completed) = (tenant.Record.Operation, tenant.Record.CompletedOperations);
+        var earlier = completed.FirstOrDefault(operation => Spans(operation.StartRevision, operation.EndRevision));
         var operation =
             earlier is not null ? Interrupt(tenant, earlier.StartRevision)
             : latest is null ? null
@@ -144,8 +144,8 @@ sealed class TenantRestore
         return tenant.With(record =>
         {
             (record.Operation, record.Since) = (operation, Auth.Revision);
-            record.Fences.Clear();
-            record.Fences.Add(fences.Where(fence => HasEnded(fence.EndRevision)));
+            record.CompletedOperations.Clear();
+            record.CompletedOperations.Add(completed.Where(operation => HasEnded(operation.EndRevision)));
         });
     }
 

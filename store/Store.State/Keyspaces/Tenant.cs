@@ -58,7 +58,9 @@ public sealed class Tenant(TenantRecord record)
         IsFenced && revision > record.Operation.StartRevision
             ? record.Operation.StartRevision
             : record
-                .Fences.FirstOrDefault(fence => fence.StartRevision < revision && revision < fence.EndRevision)
+                .CompletedOperations.FirstOrDefault(operation =>
+                    operation.StartRevision < revision && revision < operation.EndRevision
+                )
                 ?.StartRevision
                 ?? revision;
 

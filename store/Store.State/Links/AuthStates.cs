@@ -44,7 +44,7 @@ static class AuthStates
         var tenants = TenantDirectory.Empty with { Catalog = state.Catalog ?? new() };
         foreach (var tenant in state.Tenants.Select(record => new Tenant(record)))
         {
-            if (tenant.Id == 0 || TenantRepair.Rivals(tenants, tenant).Any())
+            if (tenant.Id == 0 || TenantRepair.ConflictingTenants(tenants, tenant).Any())
                 return null;
             tenants = tenants.With(tenant);
         }

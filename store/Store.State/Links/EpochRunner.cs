@@ -69,7 +69,7 @@ sealed class EpochRunner(
         var epochs = Lineage.Of(table.View, cluster.View);
         if (
             table.View.Role == ClusterRole.Primary
-            || Lineage.Compare(epochs, source.Epochs) != Kinship.Newer
+            || Lineage.Compare(epochs, source.Epochs) != LineageRelation.Newer
             || Lineage.Fork(epochs, source.Epochs) < store.Revision
         )
             return StoreError.LinkChanged;

@@ -84,7 +84,7 @@ sealed class FenceRunner(
 
     StoreError Supersede(FenceRequest request)
     {
-        if (Lineage.Compare(Epochs, request.SupersededBy) != Kinship.Newer)
+        if (Lineage.Compare(Epochs, request.SupersededBy) != LineageRelation.Newer)
             return StoreError.FenceRejected;
         if (table.View.Role != ClusterRole.Standby)
             table.Change(record => record.Fence = new() { SupersededBy = { request.SupersededBy } });

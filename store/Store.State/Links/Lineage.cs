@@ -6,7 +6,7 @@ using Store.State.Views;
 namespace Store.State.Links;
 
 /// <summary>How the epochs of another cluster relate to this cluster's.</summary>
-public enum Kinship
+public enum LineageRelation
 {
     /// <summary>The clusters have no history in common.</summary>
     Unrelated,
@@ -31,12 +31,12 @@ public static class Lineage
         : cluster.Incarnation != 0 ? [new Epoch { Id = cluster.Incarnation }]
         : [];
 
-    public static Kinship Compare(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) =>
+    public static LineageRelation Compare(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) =>
         CommonCount(own, other) switch
         {
-            0 => Kinship.Unrelated,
-            var common when common == own.Count => common == other.Count ? Kinship.Same : Kinship.Newer,
-            var common => common == other.Count ? Kinship.Older : Kinship.Conflicting,
+            0 => LineageRelation.Unrelated,
+            var common when common == own.Count => common == other.Count ? LineageRelation.Same : LineageRelation.Newer,
+            var common => common == other.Count ? LineageRelation.Older : LineageRelation.Conflicting,
         };
 
     /// <summary>

@@ -4,7 +4,7 @@ using Store.State.Views;
 
 namespace Store.State.Links;
 
-/// <summary>What the follower does after it has contacted its source.</summary>
+/// <summary>What the link worker does after it has contacted its source.</summary>
 public enum LinkAction
 {
     /// <summary>Changes nothing, and contacts the source again later.</summary>
@@ -35,13 +35,14 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
 {
     readonly IReadOnlyList<Epoch> own = Lineage.Of(view);
 
-    Kinship Kinship => Lineage.Compare(own, source.Epochs);
+    LineageRelation Relation => Lineage.Compare(own, source.Epochs);
 
     /// <summary>
     /// Whether the source serves as the primary of an epoch that this cluster lacks. It would not step down for this
     /// cluster, so a failover would leave two primaries.
     /// </summary>
-    public bool HasRival => source.Role == ClusterRole.Primary && Kinship is Kinship.Newer or Kinship.Conflicting;
+    public bool HasCompetingPrimary =>
+        source.Role == ClusterRole.Primary && Relation is LineageRelation.Newer or LineageRelation.Conflicting;
 
     bool IsSelf => source.Incarnation != 0 && source.Incarnation == view.Cluster.Incarnation;
 
@@ -49,19 +50,21 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
     public LinkPlan Plan(LinkState link, uint? checksum = null) =>
         link.Tenant != 0
             ? PlanMove(link)
-            : (link.Link.Stage, Kinship) switch
+            : (link.Link.Stage, Relation) switch
             {
                 _ when IsSelf => Self(),
                 (LinkStage.Copying, _) when own.Count == 0 => Copy(link),
-                (_, Kinship.Unrelated) => OtherIdentity(),
-                (LinkStage.Monitoring, Kinship.Older)
+                (_, LineageRelation.Unrelated) => OtherIdentityProblem(),
+                (LinkStage.Monitoring, LineageRelation.Older)
                     when source is { Role: not ClusterRole.Standby, IsSuperseded: false } => LinkAction.Supersede,
-                (LinkStage.Monitoring, Kinship.Older or Kinship.Same) => LinkAction.Wait,
-                (LinkStage.Monitoring, Kinship.Newer) when !view.Replication.IsSuperseded => LinkAction.StepDown,
-                (_, Kinship.Older) => Outdated(),
+                (LinkStage.Monitoring, LineageRelation.Older or LineageRelation.Same) => LinkAction.Wait,
+                (LinkStage.Monitoring, LineageRelation.Newer) when !view.Replication.IsSuperseded =>
+                    LinkAction.StepDown,
+                (_, LineageRelation.Older) => Outdated(),
                 (LinkStage.Copying, _) => Copy(link),
-                (_, Kinship.Newer) when Lineage.Fork(own, source.Epochs) >= view.Revision.Value => LinkAction.Adopt,
-                (_, Kinship.Same) => PlanSameEpoch(checksum),
+                (_, LineageRelation.Newer) when Lineage.Fork(own, source.Epochs) >= view.Revision.Value =>
+                    LinkAction.Adopt,
+                (_, LineageRelation.Same) => PlanSameEpoch(checksum),
                 _ => Diverged(),
             };
 
@@ -83,11 +86,11 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
         var existing = view.Auth.Tenants.Find(tenant);
         if (tenant.Length == 0)
             return MoveRules.IsEmpty(view) || own.Count == 0 ? CheckQuota(null, isMove: false, isMirror: false)
-                : Kinship == Kinship.Unrelated ? OtherIdentity()
+                : Relation == LineageRelation.Unrelated ? OtherIdentityProblem()
                 : null;
         if (existing is not null && view.Replication.Links.TryGetValue(existing.Id, out var link))
             return PlanMove(link).Problem;
-        return Kinship != Kinship.Unrelated
+        return Relation != LineageRelation.Unrelated
             ? ProblemOf(
                 ProblemReason.Failed,
                 "the source is this cluster's primary or standby; move the tenant to an independent cluster"
@@ -154,7 +157,7 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
                 + " --quota-backend-bytes"
         );
 
-    Problem OtherIdentity() =>
+    Problem OtherIdentityProblem() =>
         ProblemOf(
             ProblemReason.OtherIdentity,
             $"this cluster has data with the identity {(own.Count > 0 ? own[0].Id : 0):x16}, but the source has"
@@ -171,7 +174,7 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
     {
         var fork = Math.Min(Lineage.Fork(own, source.Epochs), view.Revision.Value);
         var message =
-            Kinship == Kinship.Conflicting
+            Relation == LineageRelation.Conflicting
                 ? $"both clusters were promoted after revision {fork}; choose the one to keep, and on the other run"
                     + " 'store standby lost-writes' and then 'store standby rejoin'"
                 : $"the source was promoted at revision {fork}, and lacks this cluster's later writes; list them with"

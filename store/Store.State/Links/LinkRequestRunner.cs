@@ -12,7 +12,7 @@ using Store.State.Tenants;
 namespace Store.State.Links;
 
 /// <summary>
-/// Creates links and records what users request of them. The leader's follower then does the work in steps, which
+/// Creates links and records what users request of them. The leader's link worker then does the work in steps, which
 /// <see cref="LinkStepRunner"/> applies. See docs/design/replication.md.
 /// </summary>
 sealed class LinkRequestRunner(
@@ -158,7 +158,7 @@ sealed class LinkRequestRunner(
         return StoreError.None;
     }
 
-    /// <summary>The data stays until the follower has checked the source and begins to copy it.</summary>
+    /// <summary>The data stays until the link worker has checked the source and begins to copy it.</summary>
     StoreError Rejoin(LinkState link, RejoinRequest rejoin)
     {
         if (link.Link.Stage == LinkStage.Copying && table.View.Record.Epochs.Count == 0)

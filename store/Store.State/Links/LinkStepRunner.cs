@@ -11,7 +11,7 @@ using Kind = Store.Protocol.Replicated.LinkStep.KindOneofCase;
 namespace Store.State.Links;
 
 /// <summary>
-/// Applies the follower's steps. Each step is checked against the link as it is at that point in the log.
+/// Applies the link worker's steps. Each step is checked against the link as it is at that point in the log.
 /// </summary>
 sealed class LinkStepRunner(
     AuthTable auth,

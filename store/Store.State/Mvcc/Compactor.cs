@@ -25,11 +25,11 @@ sealed class Compactor(RowStorage storage, MvccStore store)
 
     readonly EngineBatch batch = new();
     readonly SpanCompactor spans = new(store);
-    Progress progress = new(-1, -1, RowId.None, -1);
+    CompactionProgress progress = new(-1, -1, RowId.None, -1);
 
     public void Restore() =>
         progress = storage.Engine.Get(Table.Meta, MetaKeys.CompactionProgress) is { } bytes
-            ? Progress.Decode(bytes)
+            ? CompactionProgress.Decode(bytes)
             : progress;
 
     /// <summary>Resumes trimming spans. The store must have been restored.</summary>
@@ -142,7 +142,7 @@ sealed class Compactor(RowStorage storage, MvccStore store)
     /// </param>
     /// <param name="Position">The row at which the scan resumes.</param>
     /// <param name="SpanFloor">The highest floor below which <see cref="SpanCompactor"/> may have deleted rows.</param>
-    readonly record struct Progress(long Finished, long Target, RowId Position, long SpanFloor)
+    readonly record struct CompactionProgress(long Finished, long Target, RowId Position, long SpanFloor)
     {
         const byte Format = 1;
 
@@ -159,7 +159,7 @@ sealed class Compactor(RowStorage storage, MvccStore store)
                 .. BigEndian.GetBytes(SpanFloor),
             ];
 
-        public static Progress Decode(byte[] bytes)
+        public static CompactionProgress Decode(byte[] bytes)
         {
             if (bytes[0] != Format)
                 throw new StateFormatException(bytes[0], Format);

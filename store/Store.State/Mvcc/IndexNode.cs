@@ -1,10 +1,10 @@
 namespace Store.State.Mvcc;
 
 /// <summary>
-/// A node of the <see cref="KeyIndex"/>. A node can be modified in place only during the epoch in which it was created.
-/// Publishing a view starts a new epoch and freezes the node.
+/// A node of the <see cref="KeyIndex"/>. A node can be modified in place only during the write cycle in which it was
+/// created. Publishing a view starts a new write cycle and freezes the node.
 /// </summary>
-abstract class IndexNode(long epoch)
+abstract class IndexNode(long cycle)
 {
     /// <summary>
     /// The size, in bytes, above which a leaf is split on its next change. Repeated splits eventually move a long key
@@ -12,7 +12,7 @@ abstract class IndexNode(long epoch)
     /// </summary>
     public const int MaxBytes = 32 << 10;
 
-    public readonly long Epoch = epoch;
+    public readonly long Cycle = cycle;
 
     /// <summary>The number of slots in use.</summary>
     public int Count;
@@ -44,7 +44,7 @@ abstract class IndexNode(long epoch)
     /// <summary>Returns <c>true</c> if no key in this subtree is visible at the revision.</summary>
     public bool IsEmptyAt(long revision) => Live == 0 && MaxMod <= revision;
 
-    public abstract IndexNode Editable(long epoch);
+    public abstract IndexNode Editable(long cycle);
 
     /// <summary>Recomputes the counts from the slots.</summary>
     public abstract void Recount();

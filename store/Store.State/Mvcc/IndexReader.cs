@@ -12,8 +12,8 @@ interface IEntryVisitor
 /// </summary>
 static class IndexReader
 {
-    /// <summary>The epoch of the nodes that <see cref="Without(IndexNode, KeyRange)"/> copies.</summary>
-    const long DetachedEpoch = -1;
+    /// <summary>The write cycle of the nodes that <see cref="Without(IndexNode, KeyRange)"/> copies.</summary>
+    const long DetachedCycle = -1;
 
     public static KeyEntry? Find(IndexNode node, ReadOnlySpan<byte> key)
     {
@@ -104,9 +104,9 @@ static class IndexReader
     static IndexNode Without(IndexNode node, KeyRange range, bool isFirst, bool isLast)
     {
         if (!isFirst && !isLast)
-            return new LeafNode(DetachedEpoch);
+            return new LeafNode(DetachedCycle);
         var (from, to) = Slots(node, range, isFirst, isLast);
-        var copy = node.Editable(DetachedEpoch);
+        var copy = node.Editable(DetachedCycle);
         for (var slot = to; slot >= from; slot--)
         {
             if (copy is InnerNode inner)

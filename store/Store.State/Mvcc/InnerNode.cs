@@ -5,7 +5,7 @@ namespace Store.State.Mvcc;
 /// <summary>
 /// An inner node of the <see cref="KeyIndex"/>. Its children are either all leaves or all inner nodes.
 /// </summary>
-sealed class InnerNode(long epoch) : IndexNode(epoch)
+sealed class InnerNode(long cycle) : IndexNode(cycle)
 {
     /// <summary>
     /// The maximum number of children. The value is small enough that copying a node on each put is cheap, and large
@@ -27,9 +27,9 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
 
     public override int MaxSlots => Capacity;
 
-    public static InnerNode Create(long epoch, IndexNode[] children)
+    public static InnerNode Create(long cycle, IndexNode[] children)
     {
-        var inner = new InnerNode(epoch)
+        var inner = new InnerNode(cycle)
         {
             separators = new(Array.ConvertAll(children, child => child.FirstKey)),
             Count = children.Length,
@@ -73,7 +73,7 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
     /// <summary>Merges the child at <paramref name="slot"/> with its right sibling.</summary>
     public void Merge(int slot)
     {
-        var (left, right) = (Children[slot].Editable(Epoch), Children[slot + 1]);
+        var (left, right) = (Children[slot].Editable(Cycle), Children[slot + 1]);
         if (left is InnerNode inner)
             inner.Append(SeparatorAt(slot + 1), (InnerNode)right);
         else
@@ -82,10 +82,10 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         RemoveAt(slot + 1);
     }
 
-    public override IndexNode Editable(long epoch) =>
-        Epoch == epoch
+    public override IndexNode Editable(long cycle) =>
+        Cycle == cycle
             ? this
-            : new InnerNode(epoch)
+            : new InnerNode(cycle)
             {
                 separators = separators,
                 children = children,
@@ -98,7 +98,7 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
     /// <summary>Moves the children from <paramref name="slot"/> onward to a new node.</summary>
     public InnerNode SplitAt(int slot)
     {
-        var right = new InnerNode(Epoch) { separators = new([.. separators.Keys[slot..]]), Count = Count - slot };
+        var right = new InnerNode(Cycle) { separators = new([.. separators.Keys[slot..]]), Count = Count - slot };
         separators = new([.. separators.Keys[..slot]]);
         Children[slot..Count].CopyTo(right.Children);
         Children[slot..Count].Clear();

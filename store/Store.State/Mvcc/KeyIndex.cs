@@ -7,7 +7,7 @@ namespace Store.State.Mvcc;
 /// </summary>
 /// <remarks>
 /// For example, a batch of ten puts to one leaf copies the path to that leaf once. The copied nodes belong to the
-/// current epoch, so the other nine puts modify them in place. The next batch copies the path again, because a
+/// current write cycle, so the other nine puts modify them in place. The next batch copies the path again, because a
 /// published view may reference those nodes.
 /// <para>As keys change, a cursor sweeps the leaves in key order and repacks them into new slabs (large shared arrays).
 /// Old slabs are therefore freed one after another, and nearly all of the index stays in memory that the garbage
@@ -29,10 +29,10 @@ sealed class KeyIndex
     const int SweptBytesPerChange = 2 << 10;
 
     /// <summary>
-    /// The maximum number of bytes that the sweep copies in one epoch. The latest view still references the old slabs.
-    /// Without this limit, a command with a million changes would keep two copies of the whole index in memory.
+    /// The maximum number of bytes that the sweep copies in one write cycle. The latest view still references the old
+    /// slabs. Without this limit, a command with a million changes would keep two copies of the whole index in memory.
     /// </summary>
-    const long MaxSweptBytesPerEpoch = 4 << 20;
+    const long MaxSweptBytesPerCycle = 4 << 20;
 
     /// <summary>
     /// The factor that scales the slab size with the index, in bytes per key. The result is capped at the maximum slab
@@ -47,14 +47,14 @@ sealed class KeyIndex
     /// allows the sweep's own slabs to be freed in order.
     /// </summary>
     readonly KeySlabs earlySlabs = new();
-    long epoch = 1;
+    long cycle = 1;
 
     /// <summary>The key at which the sweep resumes.</summary>
     byte[] sweepCursor = [];
     int changesUntilSweep = ChangesPerSweptLeaf;
 
     /// <summary>
-    /// The number of bytes that the sweep may still copy in this epoch. It is unlimited at startup, when no view
+    /// The number of bytes that the sweep may still copy in this write cycle. It is unlimited at startup, when no view
     /// exists.
     /// </summary>
     long sweepBudget = long.MaxValue;
@@ -63,8 +63,8 @@ sealed class KeyIndex
 
     public IndexNode Freeze()
     {
-        epoch++;
-        sweepBudget = MaxSweptBytesPerEpoch;
+        cycle++;
+        sweepBudget = MaxSweptBytesPerCycle;
         return Root;
     }
 
@@ -75,7 +75,7 @@ sealed class KeyIndex
     {
         var level = leaves;
         while (level.Count > 1)
-            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Create(epoch, children))];
+            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Create(cycle, children))];
         if (level.Count == 1)
             Root = level[0];
     }
@@ -85,7 +85,7 @@ sealed class KeyIndex
     {
         Root = Set(Root, key, change, older, out var right);
         if (right is not null)
-            Root = InnerNode.Create(epoch, [Root, right]);
+            Root = InnerNode.Create(cycle, [Root, right]);
         AdvanceSweep();
     }
 
@@ -95,7 +95,7 @@ sealed class KeyIndex
         while (Root is InnerNode { Count: 1 } inner)
             Root = inner.Children[0];
         if (Root is InnerNode { Count: 0 })
-            Root = new LeafNode(epoch);
+            Root = new LeafNode(cycle);
         AdvanceSweep();
     }
 
@@ -123,11 +123,11 @@ sealed class KeyIndex
             if (isSkipped)
                 return leaf;
             sweepBudget -= leaf.Bytes;
-            leaf = (LeafNode)leaf.Editable(epoch);
+            leaf = (LeafNode)leaf.Editable(cycle);
             leaf.Repack(slabs);
             return leaf;
         }
-        var inner = (InnerNode)node.Editable(epoch);
+        var inner = (InnerNode)node.Editable(cycle);
         var isLowest = inner.Children[0] is LeafNode;
         var (first, count) = isLowest ? (0, inner.Count) : (inner.ChildSlot(key), 1);
         if (isLowest)
@@ -141,8 +141,8 @@ sealed class KeyIndex
 
     IndexNode Set(IndexNode node, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older, out IndexNode? right) =>
         node is LeafNode leaf
-            ? SetInLeaf((LeafNode)leaf.Editable(epoch), key, change, older, out right)
-            : SetInInner((InnerNode)node.Editable(epoch), key, change, older, out right);
+            ? SetInLeaf((LeafNode)leaf.Editable(cycle), key, change, older, out right)
+            : SetInInner((InnerNode)node.Editable(cycle), key, change, older, out right);
 
     LeafNode SetInLeaf(
         LeafNode leaf,
@@ -210,11 +210,11 @@ sealed class KeyIndex
             var at = leaf.LowerBound(key, out var found);
             if (!found)
                 return node;
-            leaf = (LeafNode)leaf.Editable(epoch);
+            leaf = (LeafNode)leaf.Editable(cycle);
             leaf.RemoveAt(at);
             return leaf;
         }
-        var inner = (InnerNode)node.Editable(epoch);
+        var inner = (InnerNode)node.Editable(cycle);
         var slot = inner.ChildSlot(key);
         inner.Children[slot] = Remove(inner.Children[slot], key);
         if (inner.Children[slot].Count == 0)

@@ -27,7 +27,7 @@ public readonly record struct KeySpan(ByteString From, ByteString? To)
         );
 
     /// <summary>Returns the smallest span that contains both spans.</summary>
-    internal static KeySpan Around(KeySpan a, KeySpan b) =>
+    internal static KeySpan Enclosing(KeySpan a, KeySpan b) =>
         new(
             KeyOrder.Compare(a.From, b.From) < 0 ? a.From : b.From,
             a.To is null || b.To is null ? null

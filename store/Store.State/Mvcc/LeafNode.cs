@@ -13,7 +13,7 @@ namespace Store.State.Mvcc;
 /// a key in the packed part is its slot number minus the number of insertions before it. Key c in slot 2 is therefore
 /// at index 1 of the packed part.
 /// </remarks>
-sealed class LeafNode(long epoch) : IndexNode(epoch)
+sealed class LeafNode(long cycle) : IndexNode(cycle)
 {
     /// <summary>The maximum number of keys, which equals the number of bits in a <see cref="SlotSet"/>.</summary>
     public const int Capacity = 64;
@@ -58,7 +58,7 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     /// <param name="olderRows">The output of <see cref="WriteOlder"/>.</param>
     public static LeafNode FromSaved(PackedKeys keys, ReadOnlySpan<byte> olderRows)
     {
-        var leaf = new LeafNode(epoch: 0) { packed = keys, Count = keys.Count };
+        var leaf = new LeafNode(cycle: 0) { packed = keys, Count = keys.Count };
         List<byte[]> older = [];
         for (var slot = 0; slot < leaf.Count && !olderRows.IsEmpty; slot++)
         {
@@ -128,10 +128,10 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     /// <summary>Merges all keys into a single packed part that is allocated from the slabs.</summary>
     public void Repack(KeySlabs slabs) => ResetTo(Pack(slabs));
 
-    public override IndexNode Editable(long epoch) =>
-        Epoch == epoch
+    public override IndexNode Editable(long cycle) =>
+        Cycle == cycle
             ? this
-            : new LeafNode(epoch)
+            : new LeafNode(cycle)
             {
                 packed = packed,
                 recent = recent,
@@ -149,7 +149,7 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     public LeafNode SplitAt(int slot, KeySlabs slabs)
     {
         var (keys, olderLeft) = (Keys, olderSlots.CountBelow(slot));
-        var right = new LeafNode(Epoch)
+        var right = new LeafNode(Cycle)
         {
             packed = keys.Slice(slot, Count, slabs),
             older = older[olderLeft..],

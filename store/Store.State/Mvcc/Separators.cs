@@ -19,7 +19,7 @@ sealed class Separators
 
     readonly byte[][] keys;
     readonly int commonBytes;
-    readonly Heads heads;
+    readonly AbbreviatedKeys abbreviatedKeys;
 
     public Separators(byte[][] keys)
     {
@@ -28,7 +28,7 @@ sealed class Separators
             return;
         commonBytes = keys[1].AsSpan().CommonPrefixLength(keys[^1]);
         for (var slot = 1; slot < keys.Length; slot++)
-            heads[slot] = HeadOf(keys[slot].AsSpan(commonBytes));
+            abbreviatedKeys[slot] = Abbreviate(keys[slot].AsSpan(commonBytes));
     }
 
     public ReadOnlySpan<byte[]> Keys => keys;
@@ -41,13 +41,16 @@ sealed class Separators
         var common = keys[1].AsSpan(0, commonBytes);
         if (!key.StartsWith(common))
             return key.SequenceCompareTo(common) < 0 ? 0 : keys.Length - 1;
-        var head = HeadOf(key[commonBytes..]);
+        var abbreviated = Abbreviate(key[commonBytes..]);
         int low = 1,
             high = keys.Length;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (heads[middle] < head || (heads[middle] == head && keys[middle].AsSpan().SequenceCompareTo(key) <= 0))
+            if (
+                abbreviatedKeys[middle] < abbreviated
+                || (abbreviatedKeys[middle] == abbreviated && keys[middle].AsSpan().SequenceCompareTo(key) <= 0)
+            )
                 low = middle + 1;
             else
                 high = middle;
@@ -58,18 +61,18 @@ sealed class Separators
     /// <summary>
     /// Returns the first eight bytes as a zero-padded big-endian integer. A smaller integer implies a smaller key.
     /// </summary>
-    static ulong HeadOf(ReadOnlySpan<byte> rest)
+    static ulong Abbreviate(ReadOnlySpan<byte> rest)
     {
         if (rest.Length >= sizeof(ulong))
             return BinaryPrimitives.ReadUInt64BigEndian(rest);
-        ulong head = 0;
+        ulong abbreviated = 0;
         for (var at = 0; at < rest.Length; at++)
-            head |= (ulong)rest[at] << (56 - 8 * at);
-        return head;
+            abbreviated |= (ulong)rest[at] << (56 - 8 * at);
+        return abbreviated;
     }
 
     [InlineArray(InnerNode.Capacity)]
-    struct Heads
+    struct AbbreviatedKeys
     {
         ulong first;
     }

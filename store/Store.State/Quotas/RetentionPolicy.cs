@@ -38,7 +38,7 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
     /// Returns a revision that is a few seconds old. Later history is removed only to free memory, because watchers and
     /// the backup agent may not have read it yet.
     /// </param>
-    public TrimHistory? Relieve(StateView view, Func<long> recent)
+    public TrimHistory? TrimUnderPressure(StateView view, Func<long> recent)
     {
         // Memory that a running compaction is about to free still counts as used.
         if (!view.IsCompacting && !StatePressure.CanRetainHistory(view, MaxResidentBytes))

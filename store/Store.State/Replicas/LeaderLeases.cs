@@ -129,7 +129,7 @@ sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, 
     LeaseInfo? FindAndLoad(LeaseId id, out StoreError error)
     {
         var lease = state.Machine.FindLease(id);
-        error = state.Machine.HoldOf(lease);
+        error = state.Machine.LeaseHoldReason(lease);
         if (error != StoreError.None)
             return null;
         if (lease is null)

@@ -39,7 +39,7 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     /// removes it from the lease clock. It is tracked again when its keyspace resumes serving leases.
     /// </summary>
     public static LeaseInfo? FindExpirable(StateMachine machine, LeaseId id) =>
-        machine.FindLease(id) is { } lease && machine.HoldOf(lease) == StoreError.None ? lease : null;
+        machine.FindLease(id) is { } lease && machine.LeaseHoldReason(lease) == StoreError.None ? lease : null;
 
     public void Reset()
     {

@@ -64,7 +64,7 @@ sealed class MembershipChanges(
     {
         if (!leader.IsSelf)
             return StoreError.NotLeader;
-        var error = new MembershipRules(state.View.Cluster, raft.Status, peers.ContactWith, options).Check(
+        var error = new MembershipRules(state.View.Cluster, raft.Status, peers.ConnectivityOf, options).Check(
             kind,
             change
         );

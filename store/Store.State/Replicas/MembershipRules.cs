@@ -11,13 +11,13 @@ namespace Store.State.Replicas;
 /// repeated when the change is applied. Checks that depend on which members are currently reachable can only be
 /// performed here.
 /// </summary>
-/// <param name="contactWith">
-/// Returns the connectivity of a member. The local member is always <see cref="Contact.Steady"/>.
+/// <param name="connectivityOf">
+/// Returns the connectivity of a member. The local member is always <see cref="Connectivity.Steady"/>.
 /// </param>
 sealed class MembershipRules(
     ClusterView cluster,
     RaftStatus raft,
-    Func<NodeId, Contact> contactWith,
+    Func<NodeId, Connectivity> connectivityOf,
     ReplicaOptions options
 )
 {
@@ -75,7 +75,7 @@ sealed class MembershipRules(
             return StoreError.MemberNotEnoughStarted;
         return
             voters.Count > 1
-            && voters.Count(voter => contactWith(voter.Id) == Contact.Steady) < Quorum.Size(voters.Count + 1)
+            && voters.Count(voter => connectivityOf(voter.Id) == Connectivity.Steady) < Quorum.Size(voters.Count + 1)
             ? StoreError.UnhealthyCluster
             : StoreError.None;
     }
@@ -95,11 +95,11 @@ sealed class MembershipRules(
         if (others.Count(IsStarted) < Quorum.Size(others.Count))
             return StoreError.MemberNotEnoughStarted;
         // A member that is down does not contribute to the active quorum, so removing it is safe.
-        if (contactWith(id) == Contact.None)
+        if (connectivityOf(id) == Connectivity.None)
             return StoreError.None;
         // Like etcd, subtract the member being removed even if it was not counted as active. As a result, no member can
         // be removed immediately after startup.
-        var steady = voters.Count(voter => contactWith(voter.Id) == Contact.Steady);
+        var steady = voters.Count(voter => connectivityOf(voter.Id) == Connectivity.Steady);
         return steady - 1 < Quorum.Size(others.Count) ? StoreError.UnhealthyCluster : StoreError.None;
     }
 
@@ -139,7 +139,7 @@ sealed class MembershipRules(
 /// <summary>
 /// Describes how stable this member's connection to a peer is. etcd uses HealthInterval for the same purpose.
 /// </summary>
-enum Contact
+enum Connectivity
 {
     None,
 

@@ -64,17 +64,17 @@ sealed class PeerTracker(NodeId self, RaftNode raft, TickClock clock)
     /// Returns the connectivity of a member, for validating membership changes. A crashed member is detected
     /// immediately because its connection closes. An unresponsive member is detected after 5 s without messages.
     /// </summary>
-    public Contact ContactWith(NodeId id)
+    public Connectivity ConnectivityOf(NodeId id)
     {
         if (id == self)
-            return Contact.Steady;
+            return Connectivity.Steady;
         var healthInterval = clock.Ticks(HealthIntervalMilliseconds);
         if (
             !connectTicks.TryGetValue(id, out var connectTick)
             || !lastMessageTicks.TryGetValue(id, out var lastMessageTick)
             || clock.Since(lastMessageTick) > healthInterval
         )
-            return Contact.None;
-        return clock.Since(connectTick) >= healthInterval ? Contact.Steady : Contact.New;
+            return Connectivity.None;
+        return clock.Since(connectTick) >= healthInterval ? Connectivity.Steady : Connectivity.New;
     }
 }

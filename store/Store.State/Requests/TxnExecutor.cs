@@ -85,20 +85,20 @@ static class TxnReader
         var response = TxnExecutor.Run(plan, request, operations);
         response.Header.Revision = reader.Current;
         result = responseLimit.IsExceeded ? new(StoreError.ResponseTooLarge, null) : new(StoreError.None, response);
-        return !operations.Raced;
+        return !operations.WasCompacted;
     }
 
     sealed class Operations(RangeReader reader, ResponseMemoryLimit responseLimit) : ITxnOperations
     {
-        public bool Raced { get; private set; }
+        public bool WasCompacted { get; private set; }
 
         public RangeResponse Range(RangeRequest request)
         {
-            if (Raced || responseLimit.IsExceeded)
+            if (WasCompacted || responseLimit.IsExceeded)
                 return new();
             if (reader.Range(request, responseLimit.Remaining) is { } result)
                 return responseLimit.Reserve(result);
-            Raced = true;
+            WasCompacted = true;
             return new();
         }
 

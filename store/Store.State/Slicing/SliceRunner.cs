@@ -173,7 +173,7 @@ sealed class SliceRunner(
     {
         var keys = sliced.Command.Restore is { } restore
             ? KeySpan.Of(restore.Key, restore.RangeEnd)
-            : sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd)).Aggregate(KeySpan.Around);
+            : sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd)).Aggregate(KeySpan.Enclosing);
         sliced.Key = keys.From;
         sliced.RangeEnd = keys.RangeEnd;
         running = sliced;

@@ -107,8 +107,10 @@ public sealed class StateMachine
 
     public LeaseInfo? FindLease(LeaseId id) => state.Leases.Find(id);
 
-    /// <summary>Returns why a lease can be neither renewed nor expired. See <see cref="KeyspaceState.Leases"/>.</summary>
-    internal StoreError HoldOf(LeaseInfo? lease) => state.KeyspaceStateOf(lease?.Tenant ?? 0).Leases;
+    /// <summary>
+    /// Returns why a lease can be neither renewed nor expired. See <see cref="KeyspaceState.Leases"/>.
+    /// </summary>
+    internal StoreError LeaseHoldReason(LeaseInfo? lease) => state.KeyspaceStateOf(lease?.Tenant ?? 0).Leases;
 
     /// <summary>Returns the keys and leases that an entry may read or write in the current state.</summary>
     internal Footprint FootprintOf(Entry entry) =>

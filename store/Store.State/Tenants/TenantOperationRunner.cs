@@ -29,7 +29,7 @@ sealed class TenantOperationRunner(
     /// <summary>The maximum number of keys or leases that one batch purges.</summary>
     const int MaxPurged = 10_000;
 
-    const int MaxFences = 100;
+    const int MaxCompletedOperations = 100;
 
     /// <summary>Starts an operation. It replaces a running restore or import, but not a deletion.</summary>
     public StoreError Begin(BeginTenantOperation begin, LogIndex index)
@@ -139,21 +139,21 @@ sealed class TenantOperationRunner(
                 (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, end.Failure);
                 record.Operation.ChangedKeys = usage[tenant.Id].OperationChanges;
                 record.Since = auth.View.Revision + 1;
-                AddFence(record);
+                AddCompletedOperation(record);
             })
         );
         return StoreError.None;
     }
 
-    static void AddFence(TenantRecord record)
+    static void AddCompletedOperation(TenantRecord record)
     {
         var (start, end) = (record.Operation.StartRevision, record.Operation.EndRevision);
         if (end > start + 1)
-            record.Fences.Add(new TenantFence { StartRevision = start, EndRevision = end });
-        if (record.Fences.Count <= MaxFences)
+            record.CompletedOperations.Add(new CompletedOperation { StartRevision = start, EndRevision = end });
+        if (record.CompletedOperations.Count <= MaxCompletedOperations)
             return;
-        record.ForgottenUntil = record.Fences[0].EndRevision;
-        record.Fences.RemoveAt(0);
+        record.ForgottenUntil = record.CompletedOperations[0].EndRevision;
+        record.CompletedOperations.RemoveAt(0);
     }
 
     StoreError Check(BeginTenantOperation begin, Tenant tenant) =>

@@ -27,7 +27,7 @@ sealed class ClockObserver
             (lastObserved, hasTicked) = (newest, true);
         if (newest is not { } time || time.Revision == lastObserved?.Revision)
             return;
-        var observed = new ClockEstimate(time.Epoch, time.SteadyMs - monotonicMs);
+        var observed = new ClockEstimate(time.Era, time.SteadyMs - monotonicMs);
         if (ConfirmsCandidate(time, observed) || HasLessDelay(observed))
             Estimate = observed;
         (lastObserved, candidate) = (time, observed);
@@ -38,7 +38,7 @@ sealed class ClockObserver
     /// it may be applied late after a restart or network partition and would then not reflect the current time.
     /// </summary>
     bool ConfirmsCandidate(TimedRevision time, ClockEstimate observed) =>
-        candidate?.Epoch == observed.Epoch
+        candidate?.Era == observed.Era
         && time.SteadyMs - lastObserved?.SteadyMs > 2 * AgreementMs
         && Math.Abs(observed.OriginMs - candidate.OriginMs) <= AgreementMs;
 
@@ -47,6 +47,5 @@ sealed class ClockObserver
     /// cannot be applied before it is created. A single record that arrives earlier than the estimate predicts
     /// therefore proves that the estimate was based on delayed records.
     /// </summary>
-    bool HasLessDelay(ClockEstimate observed) =>
-        Estimate?.Epoch == observed.Epoch && observed.OriginMs > Estimate.OriginMs;
+    bool HasLessDelay(ClockEstimate observed) => Estimate?.Era == observed.Era && observed.OriginMs > Estimate.OriginMs;
 }

@@ -25,7 +25,7 @@ public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ul
                 WallMs = WallMs,
                 BootId = BootId,
                 MonotonicMs = MonotonicMs,
-                EstimateEpoch = Estimate?.Epoch ?? 0,
+                EstimateEra = Estimate?.Era ?? 0,
                 EstimateOriginMs = Estimate?.OriginMs ?? 0,
             },
         };
@@ -33,12 +33,12 @@ public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ul
     internal static ClockReading FromCommand(RevisionTime clock) =>
         new(clock.WallMs, clock.MonotonicMs, clock.BootId)
         {
-            Estimate = clock.EstimateEpoch == 0 ? null : new(clock.EstimateEpoch, clock.EstimateOriginMs),
+            Estimate = clock.EstimateEra == 0 ? null : new(clock.EstimateEra, clock.EstimateOriginMs),
         };
 }
 
-/// <summary>Converts a member's monotonic clock to the time scale used for the revisions of one clock epoch.</summary>
+/// <summary>Converts a member's monotonic clock to the time scale used for the revisions of one clock era.</summary>
 /// <param name="OriginMs">
 /// The value of <see cref="TimedRevision.SteadyMs"/> when the monotonic clock reads zero.
 /// </param>
-public sealed record ClockEstimate(uint Epoch, long OriginMs);
+public sealed record ClockEstimate(uint Era, long OriginMs);

@@ -69,11 +69,11 @@ public readonly struct RevisionTimeReader
         var current = TimedRevision.After(ends.Count > 0 ? ends[^1].Last : null, newest, now);
         var future = current with { Revision = new(Future), TimeMs = current.TimeMs + 1 };
         ends.AddRange((current, current), (future, future));
-        var runs = ends.ConvertAll(run => new ClockRun(
+        var runs = ends.ConvertAll(run => new TimestampRun(
             run.First.TimeMs,
             run.Last.TimeMs,
             run.Last.Revision.Value,
-            run.First.Epoch,
+            run.First.Era,
             run.First.OffsetMs
         ));
         var reader = this;

@@ -24,18 +24,18 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
     public uint Run { get; init; }
 
     /// <summary>
-    /// The epoch number. It is incremented when the time elapsed since the previous timestamp is unknown, such as after
+    /// The era number. It is incremented when the time elapsed since the previous timestamp is unknown, such as after
     /// all members reboot.
     /// </summary>
-    public uint Epoch { get; init; }
+    public uint Era { get; init; }
 
     /// <summary>
-    /// The sum of all measured wall-clock jumps, in milliseconds. Offsets are comparable only within the same epoch.
+    /// The sum of all measured wall-clock jumps, in milliseconds. Offsets are comparable only within the same era.
     /// </summary>
     public long OffsetMs { get; init; }
 
     /// <summary>
-    /// The time in milliseconds, corrected for the measured wall-clock jumps. Within an epoch, the difference between
+    /// The time in milliseconds, corrected for the measured wall-clock jumps. Within an era, the difference between
     /// two values equals the elapsed time.
     /// </summary>
     public long SteadyMs => TimeMs - OffsetMs;
@@ -50,7 +50,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
     {
         var pair = new TimedRevision(revision, clock.WallMs, IsFirst: previous is null)
         {
-            Epoch = 1,
+            Era = 1,
             BootId = clock.BootId,
             MonotonicMs = clock.MonotonicMs,
         };
@@ -64,7 +64,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         {
             TimeMs = !isStep && elapsed is >= -Timeline.ToleranceMs and < 0 ? last.TimeMs : clock.WallMs,
             Run = continues ? last.Run : last.Run + 1,
-            Epoch = step is null ? last.Epoch + 1 : last.Epoch,
+            Era = step is null ? last.Era + 1 : last.Era,
             OffsetMs = last.OffsetMs + (isStep ? step!.Value : 0),
         };
     }
@@ -76,7 +76,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
     long? StepTo(ClockReading clock) =>
         clock.BootId != 0 && clock.BootId == BootId && clock.MonotonicMs >= MonotonicMs
             ? clock.WallMs - TimeMs - (clock.MonotonicMs - MonotonicMs)
-        : clock.Estimate is { } estimate && estimate.Epoch == Epoch
+        : clock.Estimate is { } estimate && estimate.Era == Era
             ? clock.WallMs - OffsetMs - (estimate.OriginMs + clock.MonotonicMs)
         : null;
 
@@ -87,7 +87,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         row[1] = IsFirst ? (byte)1 : (byte)0;
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(2), TimeMs);
         BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(10), Run);
-        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(14), Epoch);
+        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(14), Era);
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(18), OffsetMs);
         BinaryPrimitives.WriteUInt64BigEndian(row.AsSpan(26), BootId);
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(34), MonotonicMs);
@@ -106,7 +106,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         return new(revision, BinaryPrimitives.ReadInt64BigEndian(row[2..]), row[1] == 1)
         {
             Run = BinaryPrimitives.ReadUInt32BigEndian(row[10..]),
-            Epoch = BinaryPrimitives.ReadUInt32BigEndian(row[14..]),
+            Era = BinaryPrimitives.ReadUInt32BigEndian(row[14..]),
             OffsetMs = BinaryPrimitives.ReadInt64BigEndian(row[18..]),
             BootId = BinaryPrimitives.ReadUInt64BigEndian(row[26..]),
             MonotonicMs = BinaryPrimitives.ReadInt64BigEndian(row[34..]),

@@ -7,7 +7,7 @@ namespace Store.State.Time;
 /// </summary>
 /// <param name="runs">The clock runs, ordered by position.</param>
 /// <param name="nowMs">The current time, in milliseconds since the Unix epoch.</param>
-public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
+public sealed class Timeline(IReadOnlyList<TimestampRun> runs, long nowMs)
 {
     /// <summary>The resolution of recorded times. Smaller differences between two clocks are ignored.</summary>
     public const long ToleranceMs = 2_000;
@@ -111,15 +111,15 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
     long[] Shifts(long timeMs, bool ignoresSkew)
     {
         Dictionary<uint, long> current = [];
-        // Within each epoch, use the most recent plausible clock as the reference.
+        // Within each era, use the most recent plausible clock as the reference.
         var past = runs.Where(run => run.FirstMs <= Horizon(timeMs)).ToList();
         var earliest =
             past is [var first, ..] && first.FirstMs <= nowMs ? first.FirstMs - ImplausibleMs : long.MinValue;
         foreach (var run in past.Where(run => run.LastMs >= earliest))
-            current[run.Epoch] = run.OffsetMs;
+            current[run.Era] = run.OffsetMs;
         return
         [
-            .. runs.Select(run => current.GetValueOrDefault(run.Epoch, run.OffsetMs) - run.OffsetMs)
+            .. runs.Select(run => current.GetValueOrDefault(run.Era, run.OffsetMs) - run.OffsetMs)
                 .Select(shift => ignoresSkew && IsSkew(shift) ? 0 : shift),
         ];
     }
@@ -130,7 +130,7 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
 
     /// <summary>Returns the measured clock jump before a run, or <c>null</c> if it is unknown.</summary>
     long? StepBefore(int index) =>
-        index > 0 && index < runs.Count && runs[index].Epoch == runs[index - 1].Epoch
+        index > 0 && index < runs.Count && runs[index].Era == runs[index - 1].Era
             ? runs[index].OffsetMs - runs[index - 1].OffsetMs
             : null;
 
@@ -233,7 +233,7 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
 
     /// <summary>
     /// Returns the periods that look like outages but may contain writes. This can happen if the clock was set back and
-    /// an epoch ended before the clock was corrected. The last positions of that epoch may then have been written
+    /// an era ended before the clock was corrected. The last positions of that era may then have been written
     /// during the apparent outage that follows it.
     /// </summary>
     IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> AmbiguousOutages(long[] shifts)
@@ -253,18 +253,18 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
 
     /// <summary>
     /// Returns the ambiguous outages after one backward clock jump. The clock may have remained behind for several
-    /// epochs, so the end of each epoch is considered.
+    /// eras, so the end of each era is considered.
     /// </summary>
     IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> OutagesAfterBackwardJump(
         long[] shifts,
         int before,
-        int epochEnd
+        int eraEnd
     )
     {
-        for (var end = epochEnd; end < runs.Count - 1; end++)
+        for (var end = eraEnd; end < runs.Count - 1; end++)
         {
             var last = runs[end].LastMs + shifts[end];
-            if (end > epochEnd && last >= EndOf(before))
+            if (end > eraEnd && last >= EndOf(before))
                 yield break;
             if (StepBefore(end + 1) is not null)
                 continue;

@@ -57,7 +57,7 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     void RaiseFloors(RevisionMap target)
     {
         var before = store.Floors;
-        store.RaiseFloors(target.Min(Holds()));
+        store.RaiseFloors(target.Min(RetainedRevisions()));
         if (store.Floors != before)
             usage.Trim(store.Floors);
         auth.Removals.Trim(store.Floors);
@@ -66,14 +66,14 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     }
 
     /// <summary>Returns the revisions that running restores read, or need in order to roll back.</summary>
-    RevisionMap Holds() =>
+    RevisionMap RetainedRevisions() =>
         RevisionMap.Of(
             Tenants
                 .All.Where(tenant => tenant.State == TenantState.Restoring)
-                .Select(tenant => (tenant.Keys, HoldOf(tenant.Record.Operation))),
+                .Select(tenant => (tenant.Keys, RetainedRevision(tenant.Record.Operation))),
             elsewhere: long.MaxValue
         );
 
-    static long HoldOf(TenantOperation restore) =>
+    static long RetainedRevision(TenantOperation restore) =>
         restore.To?.Source == Protocol.History.Source.Store ? restore.To.Revision : restore.StartRevision;
 }

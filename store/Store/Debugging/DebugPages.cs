@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol;
 using Store.Rpc.Http;
 using Store.Rpc.SlowLog;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Telemetry.Metrics;
 
 namespace Store.Debugging;

@@ -24,7 +24,7 @@ using Store.History.Tenants;
 using Store.History.WebConsole;
 using Store.Net.Listeners;
 using Store.Node;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Replication.Service;
 using Store.Replication.Sources;
 using Store.Rpc.Audit;

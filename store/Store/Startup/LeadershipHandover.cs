@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Store.Config;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol;
 using Store.Rpc.Wire;
 using Store.State;

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Store.Api.Kv;
 using Store.Node.Clocks;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft.Log;
 using Store.Rpc.SlowLog;

@@ -17,7 +17,7 @@ public sealed class BulkWritesTests
     public void A_flooding_tenant_takes_turns_only_while_a_light_tenant_is_writing()
     {
         Assert.Equal(0, Flood(first));
-        Assert.False(bulk.MustTakeTurns(second, 1));
+        Assert.False(bulk.ShouldThrottle(second, 1));
         Assert.Equal(1_000, Flood(first));
         time.Advance(TimeSpan.FromMilliseconds(300));
         Assert.Equal(0, Flood(first));
@@ -26,7 +26,7 @@ public sealed class BulkWritesTests
     [Fact]
     public void A_short_burst_never_takes_turns()
     {
-        bulk.MustTakeTurns(second, 1);
+        bulk.ShouldThrottle(second, 1);
         Assert.Equal(0, Flood(first, writes: 200));
     }
 
@@ -40,5 +40,5 @@ public sealed class BulkWritesTests
     }
 
     int Flood(TenantShare share, int writes = 1_000) =>
-        Enumerable.Range(0, writes).Count(_ => bulk.MustTakeTurns(share, 1));
+        Enumerable.Range(0, writes).Count(_ => bulk.ShouldThrottle(share, 1));
 }

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.Node.Replication;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Raft.Log;
 using Xunit;

@@ -137,10 +137,10 @@ public sealed class StandbyTests
             status => status.Cluster.Progress.Problem?.Reason == ProblemReason.Diverged,
             Token
         );
-        var rival = await RejectedAsync(StatusCode.FailedPrecondition, async () =>
+        var rejection = await RejectedAsync(StatusCode.FailedPrecondition, async () =>
             await sites.LinksOfA.PromoteAsync(new() { Force = true }, Options)
         );
-        Assert.Contains("two primaries", rival);
+        Assert.Contains("two primaries", rejection);
         await sites.LinksOfA.RejoinAsync(new() { Revision = common + 1 }, Options);
         await sites.LinksOfA.UntilFollowingAsync(latest, Token);
         Assert.Equal(await ListAsync(b), await ListAsync(a));

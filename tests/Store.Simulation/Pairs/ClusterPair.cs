@@ -37,7 +37,7 @@ public sealed record PairReport
 }
 
 /// <summary>
-/// Simulates two clusters, each with its own faults, and the link between them. The real <c>Follower</c> runs on each
+/// Simulates two clusters, each with its own faults, and the link between them. The real <c>LinkWorker</c> runs on each
 /// leader, while an administrator switches over, fails over or moves a tenant.
 /// </summary>
 sealed class ClusterPair

@@ -7,8 +7,8 @@ using Store.State.Keyspaces;
 namespace Store.Simulation;
 
 /// <summary>
-/// Runs a follower while a member is the leader, as <c>LinkRunner</c> does. It notices changes with a delay, so the
-/// follower of a former leader often overlaps with that of the next.
+/// Runs a link worker while a member is the leader, as <c>LinkRunner</c> does. It notices changes with a delay, so the
+/// link worker of a former leader often overlaps with that of the next.
 /// </summary>
 sealed class SimLinkRunner(ClusterPair pair, World cluster, SimMember member)
 {
@@ -50,11 +50,11 @@ sealed class SimLinkRunner(ClusterPair pair, World cluster, SimMember member)
         using var source = new SimSource(pair, pair.Other(cluster), target, tenant == 0 ? "" : MoveAdministrator.Name);
         try
         {
-            await new Follower(source, target, tenant).RunAsync(CancellationToken.None);
+            await new LinkWorker(source, target, tenant).RunAsync(CancellationToken.None);
         }
         catch (EngineException)
         {
-            // The member's rows are corrupt. The next check starts another follower.
+            // The member's rows are corrupt. The next check starts another link worker.
             running = null;
         }
         catch (Exception failure)

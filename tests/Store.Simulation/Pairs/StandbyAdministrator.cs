@@ -16,7 +16,7 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
             && link is { Link: { Stage: LinkStage.Following, Intent: LinkIntent.Follow }, Progress.Problem: null }
             && standby.Revision == primary.Revision
             && LeasesOf(cluster).SequenceEqual(LeasesOf(pair.Other(cluster)))
-            && Lineage.Compare(Lineage.Of(standby), Lineage.Of(primary)) == Kinship.Same
+            && Lineage.Compare(Lineage.Of(standby), Lineage.Of(primary)) == LineageRelation.Same
         );
 
     public IEnumerable<Command> SetupOf(World cluster) =>

@@ -87,7 +87,7 @@ public sealed class ClockJumpTests
         Assert.Equal(Start, observer.Estimate?.OriginMs);
     }
 
-    static TimedRevision TimeAt(int second) => new(new(second), Start + second * 1_000, IsFirst: false) { Epoch = 1 };
+    static TimedRevision TimeAt(int second) => new(new(second), Start + second * 1_000, IsFirst: false) { Era = 1 };
 
     /// <summary>
     /// Builds a history and returns a function that lists the candidate revisions for a given minute of real time. The

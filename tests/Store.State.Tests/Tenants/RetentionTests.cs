@@ -100,7 +100,7 @@ public sealed class RetentionTests
         machine.CompactAs("blog");
         Churn("shop", 500, 10_000);
         var policy = new RetentionPolicy(1_000_000, NoMemoryLimit, AutoCompacts: false);
-        while (policy.Relieve(machine.View, () => Revision) is { } trim)
+        while (policy.TrimUnderPressure(machine.View, () => Revision) is { } trim)
             Trim(trim);
         Assert.InRange(RetentionPolicy.RetainedBytes(machine.View), 400_000, 1_000_000);
         Assert.InRange(machine.StoredRows, 40, 100);
@@ -115,7 +115,7 @@ public sealed class RetentionTests
         var recent = Revision;
         Churn("shop", 100, 10_000);
         var policy = new RetentionPolicy(1_000, NoMemoryLimit, AutoCompacts: false);
-        while (policy.Relieve(machine.View, () => recent) is { } trim)
+        while (policy.TrimUnderPressure(machine.View, () => recent) is { } trim)
             Trim(trim);
         Assert.Equal(110, machine.StoredRows);
     }
@@ -139,7 +139,7 @@ public sealed class RetentionTests
             small.DeleteAs("root", $"{key}".PadRight(1_000));
             if (key % 100 == 0)
                 small.CompactAs("root");
-            if (policy.Relieve(small.View, () => 0) is { } trim)
+            if (policy.TrimUnderPressure(small.View, () => 0) is { } trim)
                 small.Run(new() { Trim = trim });
             small.CompactAll(1_000);
             Assert.True(small.View.ResidentBytes < StatePressure.MaxEntriesBytes(Limit) * 3 / 4);
@@ -195,7 +195,7 @@ public sealed class RetentionTests
         );
         Assert.True(RetentionPolicy.RetainedBytes(machine.View) > 1_000_000);
         var policy = new RetentionPolicy(0, NoMemoryLimit, AutoCompacts: false);
-        while (policy.Relieve(machine.View, () => Revision) is { } trim)
+        while (policy.TrimUnderPressure(machine.View, () => Revision) is { } trim)
             Trim(trim);
         Assert.Equal(1, machine.StoredRows);
         Assert.DoesNotContain(id, machine.View.Usage.Keys);

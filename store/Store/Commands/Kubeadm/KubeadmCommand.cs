@@ -114,7 +114,7 @@ static class KubeadmCommand
         {
             using var api = ApiServer.Open(parsed.GetValue(KubeconfigFile) ?? Path.Combine(directory, "admin.conf"));
             api.Timeout = ApiTimeout;
-            var progress = new Progress(Report, signals.Stopping);
+            var progress = new StepReporter(Report, signals.Stopping);
             await new KubeadmMigration(
                 directory,
                 (manifest, url) => Credentials(parsed, manifest, new(url)),

@@ -18,7 +18,7 @@ sealed class KubeadmMigration(
     string kubernetesDirectory,
     Func<EtcdManifest, string, MemberOptions> credentials,
     ControlPlane controlPlane,
-    Progress progress
+    StepReporter progress
 )
 {
     /// <summary>Keeps a leader election or a slow disk from failing the checks.</summary>

@@ -18,7 +18,7 @@ sealed class NodeContext : IAsyncDisposable
         string kubernetesDirectory,
         Func<string, MemberOptions> credentials,
         ControlPlane controlPlane,
-        Progress progress
+        StepReporter progress
     )
     {
         (Plan, this.credentials, ControlPlane, Progress) = (plan, credentials, controlPlane, progress);
@@ -41,7 +41,7 @@ sealed class NodeContext : IAsyncDisposable
     public Datastore First { get; }
     public NodeRecords Records { get; }
     public ControlPlane ControlPlane { get; }
-    public Progress Progress { get; }
+    public StepReporter Progress { get; }
 
     public static string LogsOf(string pod) => $"/var/log/pods/kube-system_{pod}*";
 

@@ -17,7 +17,7 @@ sealed class NodeMigration(NodeContext node)
 {
     readonly MigrationPlan plan = node.Plan;
     readonly NodeFiles files = node.Files;
-    readonly Progress progress = node.Progress;
+    readonly StepReporter progress = node.Progress;
 
     public async Task RunAsync()
     {

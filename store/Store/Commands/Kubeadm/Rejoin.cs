@@ -7,7 +7,7 @@ namespace Store.Commands.Kubeadm;
 sealed class Rejoin(NodeContext node)
 {
     readonly MigrationPlan plan = node.Plan;
-    readonly Progress progress = node.Progress;
+    readonly StepReporter progress = node.Progress;
     readonly Datastore cluster = node.First;
 
     /// <summary>Returns the member's manifest if the nodes join in the order of their names.</summary>

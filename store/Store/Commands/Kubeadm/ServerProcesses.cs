@@ -37,7 +37,7 @@ static class ServerProcesses
         Find(NodeFiles.EtcdPod, member) is not [] && Find(TemporaryPod.BridgeName, member) is [];
 
     /// <summary>Defers Ctrl-C, so that it does not leave the node without a server.</summary>
-    static Progress Uninterruptible(NodeContext node) => node.Progress.CanceledBy(CancellationToken.None);
+    static StepReporter Uninterruptible(NodeContext node) => node.Progress.CanceledBy(CancellationToken.None);
 
     /// <summary>Returns the IDs of the processes that run the member in the etcd pod or in the bridge pod.</summary>
     static List<int> Find(string pod, EtcdManifest member) =>

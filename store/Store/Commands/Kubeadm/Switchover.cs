@@ -15,7 +15,7 @@ sealed class Switchover(NodeContext node)
     /// <summary>The lowest restore rate, in bytes per second, that does not count as a failure.</summary>
     const long SlowestRestore = 10 << 20;
 
-    readonly Progress progress = node.Progress;
+    readonly StepReporter progress = node.Progress;
 
     public async Task RunAsync()
     {

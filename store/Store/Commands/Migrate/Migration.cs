@@ -10,14 +10,13 @@ using Store.State.Keyspaces;
 using Store.State.Links;
 using Store.State.Membership;
 using Store.Storage.Restore;
-using Follower = Store.Replication.Following.Follower;
 
 namespace Store.Commands.Migrate;
 
 /// <summary>
 /// Migrates a running etcd cluster to the first member of a new cluster. The member's data directory is a standby of
-/// etcd until a <see cref="Follower"/> has switched over. It is then verified and finalized, and a member cannot start
-/// on it before that. A failure leaves etcd unchanged. If the process is killed during the switchover, run
+/// etcd until a <see cref="LinkWorker"/> has switched over. It is then verified and finalized, and a member cannot
+/// start on it before that. A failure leaves etcd unchanged. If the process is killed during the switchover, run
 /// <c>etcdctl alarm disarm</c> to unblock writes in etcd.
 /// </summary>
 sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchOver, Action<string> log)
@@ -118,11 +117,11 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         );
     }
 
-    /// <summary>Runs the follower together with the trigger. A failure of either cancels the other.</summary>
-    async Task SwitchOverAsync(Follower follower, CancellationToken stopping)
+    /// <summary>Runs the link worker together with the trigger. A failure of either cancels the other.</summary>
+    async Task SwitchOverAsync(LinkWorker worker, CancellationToken stopping)
     {
         using var running = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] tasks = [FollowAsync(follower, running.Token), RequestSwitchoverAsync(running.Token)];
+        Task[] tasks = [FollowAsync(worker, running.Token), RequestSwitchoverAsync(running.Token)];
         try
         {
             await foreach (var finished in Task.WhenEach(tasks))
@@ -135,11 +134,11 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         }
     }
 
-    async Task FollowAsync(Follower follower, CancellationToken canceled)
+    async Task FollowAsync(LinkWorker worker, CancellationToken canceled)
     {
         while (Link is { Link.WasPromoted: false })
         {
-            var plan = await RetryAsync(() => follower.RunSessionAsync(canceled), canceled);
+            var plan = await RetryAsync(() => worker.RunSessionAsync(canceled), canceled);
             if (plan?.Problem is not null)
                 throw new MigrationException(
                     $"etcd is no longer the cluster that was copied ({Cluster:x}), or has lost data; restart"
@@ -186,7 +185,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     }
 
     /// <summary>
-    /// The follower has compared the current keys. HashKV also covers their history, which watches need.
+    /// The link worker has compared the current keys. HashKV also covers their history, which watches need.
     /// </summary>
     async Task<uint> CompareAsync(StagedTarget copy, CancellationToken stopping)
     {

@@ -12,14 +12,14 @@ using Store.State.Views;
 namespace Store.Commands.Migrate;
 
 /// <summary>
-/// Lets a follower write to a data directory on which no member runs yet. Commands are applied without a Raft log,
+/// Lets a link worker write to a data directory on which no member runs yet. Commands are applied without a Raft log,
 /// because an unfinished directory is discarded.
 /// </summary>
 sealed class StagedTarget(StateMachine state) : IChangeTarget
 {
     const int CompactionBatchRows = 10_000;
 
-    /// <summary>Serializes the follower's steps and the request to switch over.</summary>
+    /// <summary>Serializes the link worker's steps and the request to switch over.</summary>
     readonly Lock gate = new();
 
     public StateView View => state.View;
