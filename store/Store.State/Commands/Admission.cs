@@ -5,8 +5,8 @@ namespace Store.State.Commands;
 
 /// <summary>
 /// Decides whether a committed command takes effect. Every command passes the same checks in the same order, and its
-/// row in the <see cref="CommandTable"/> says what each check requires. The request was already checked on arrival, but
-/// the state may have changed since then.
+/// row in the <see cref="CommandTable"/> declares what each check requires. The request was already checked on arrival,
+/// but the state may have changed since then.
 /// </summary>
 static class Admission
 {

@@ -43,13 +43,13 @@ static class Columns
 
     public static StoreError NoTenantLimit(AppliedState state, Command command, Tenant tenant) => StoreError.None;
 
-    /// <summary>The handler checks the tenant's quota, because only the handler knows what the command writes.</summary>
+    /// <summary>Only the handler knows what the command writes, so it checks the tenant's quota.</summary>
     public static StoreError TenantLimitInHandler(AppliedState state, Command command, Tenant tenant) =>
         StoreError.None;
 
     public static long NoQuotaCost(Command command) => 0;
 
-    /// <summary>The handler checks the cluster's quota, because only the handler knows what the command writes.</summary>
+    /// <summary>Only the handler knows what the command writes, so it checks the cluster's quota.</summary>
     public static long QuotaInHandler(Command command) => 0;
 
     public static bool Never(AppliedState state, Command command) => false;

@@ -11,7 +11,7 @@ namespace Store.State.Links;
 /// </summary>
 sealed class SlicedRevision(MvccStore store, ReplicationTable table, ClusterReplicator standby)
 {
-    /// <summary>The revision's changes by sub revision, or <c>null</c> if they have not been read since startup.</summary>
+    /// <summary>The revision's changes by sub revision, or <c>null</c> until they have been read.</summary>
     List<ReplicatedChange>? changes;
 
     public void Begin(List<ReplicatedChange> revision) => changes = revision;

@@ -141,7 +141,7 @@ public sealed class CommandTableTests
         Assert.Equal(machine.State.Applied, machine.State.LastSkippedIndex);
     }
 
-    /// <summary>Requires that a prepared state rejects every operation with the error, except the listed ones.</summary>
+    /// <summary>Requires that a prepared state rejects all but the listed operations with the error.</summary>
     static void AssertExceptions(Operation[] expected, StoreError error, Action<Machine> prepare) =>
         Assert.Equal(expected.Order(), All.Where(operation => Apply(operation, prepare) != error).Order());
 
