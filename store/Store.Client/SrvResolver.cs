@@ -47,7 +47,8 @@ public sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadO
     /// <exception cref="IOException">No server responded.</exception>
     public async Task<ImmutableArray<SrvTarget>> FindAsync(string name, CancellationToken cancellationToken)
     {
-        var (failure, gotResponse) = (default(IOException), false);
+        var failure = default(IOException);
+        var gotResponse = false;
         // A trailing dot marks a fully qualified name.
         string[] names = name.EndsWith('.') ? [name] : [name, .. domains.Select(domain => $"{name}.{domain}")];
         foreach (var candidate in names)

@@ -67,8 +67,12 @@ public sealed class StoreNode : IAsyncDisposable
     /// </param>
     StoreNode(NodeOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time, ILogger logger)
     {
-        (this.options, this.time, this.logger) = (options, time, logger);
-        (data, log, dialer) = (storage.Data, storage.Log, tls);
+        this.options = options;
+        this.time = time;
+        this.logger = logger;
+        data = storage.Data;
+        log = storage.Log;
+        dialer = tls;
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         clusterLog = new(storage.ClusterId, storage.Self, logger);
         authLog = new(storage.State.View.Auth, logger);
@@ -134,7 +138,9 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>Defragments the storage engine. See <see cref="RocksEngine.Compact"/>.</summary>
     public void Defragment()
     {
-        var (path, before, started) = (data.Path, Size, time.GetTimestamp());
+        var path = data.Path;
+        var before = Size;
+        var started = time.GetTimestamp();
         NodeLog.DefragmentStarting(logger);
         NodeLog.Defragmenting(
             logger,
@@ -166,7 +172,8 @@ public sealed class StoreNode : IAsyncDisposable
     /// </summary>
     public async Task TrimMemoryAsync(CancellationToken cancellationToken)
     {
-        var (applied, started) = (Loop.View.Applied, time.GetTimestamp());
+        var applied = Loop.View.Applied;
+        var started = time.GetTimestamp();
         flusher.Request();
         Loop.Post(static replica => replica.State.TrimEvents());
         while (flusher.Durable < applied && time.GetElapsedTime(started) < TimeSpan.FromMinutes(1))
@@ -378,7 +385,8 @@ public sealed class StoreNode : IAsyncDisposable
         {
             using var installing = received;
             SnapshotMetrics.Applying.Set(1);
-            var (started, metadata) = (time.GetTimestamp(), received.Metadata);
+            var started = time.GetTimestamp();
+            var metadata = received.Metadata;
             var installed = data.Snapshots.Install(received, StorageOptions.Rocks(options, logger));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);

@@ -54,7 +54,9 @@ public static class GoDuration
     {
         if (time < TimeSpan.Zero)
             return "-" + Format(time.Negate());
-        var (hours, minutes, seconds) = ((long)time.TotalHours, time.Minutes, time.TotalSeconds % 60);
+        var hours = (long)time.TotalHours;
+        var minutes = time.Minutes;
+        var seconds = time.TotalSeconds % 60;
         FormattableString text = time switch
         {
             { Ticks: 0 } => $"0s",

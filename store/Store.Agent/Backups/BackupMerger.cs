@@ -27,7 +27,8 @@ sealed class BackupMerger(
         CancellationToken cancellationToken
     )
     {
-        var (incrementals, last) = (run.Incrementals, run.Incrementals[^1]);
+        var incrementals = run.Incrementals;
+        var last = run.Incrementals[^1];
         var draft = last with
         {
             Id = id,

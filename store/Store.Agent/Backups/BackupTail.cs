@@ -31,9 +31,11 @@ public sealed class BackupTail(IBackupTarget target, BackupKey? key, string? clu
         directory ??= await FindDirectoryAsync(cancellationToken);
         while (true)
         {
-            var (floor, listed) = (Math.Min(revision, fullRevision), 0);
+            var floor = Math.Min(revision, fullRevision);
+            var listed = 0;
             var content = await catalog.ReadAsync(directory, IsNeeded, cancellationToken);
-            (fullRevision, ListedObjects) = (NextBackup.NewestFull(content.Backups)?.To ?? long.MaxValue, listed);
+            fullRevision = NextBackup.NewestFull(content.Backups)?.To ?? long.MaxValue;
+            ListedObjects = listed;
             if (fullRevision >= floor)
                 return new(content.Backups, RecoveryPlanner.Find(content, directory, new RecoveryTarget.Latest()));
 

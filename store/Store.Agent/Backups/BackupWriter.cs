@@ -56,7 +56,8 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
     )
     {
         var reader = new BackupReader(target, key);
-        var (parts, contents) = (ImmutableArray.CreateBuilder<Part>(), ImmutableArray.CreateBuilder<BackupContent>());
+        var parts = ImmutableArray.CreateBuilder<Part>();
+        var contents = ImmutableArray.CreateBuilder<BackupContent>();
         foreach (var incremental in incrementals)
         {
             contents.AddRange(

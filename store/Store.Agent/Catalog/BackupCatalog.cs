@@ -250,7 +250,8 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
     /// </summary>
     internal async Task PublishAsync(Manifest manifest, CancellationToken cancellationToken)
     {
-        var (name, content) = (BackupName.ForManifest(manifest), ManifestSerializer.Write(manifest, key));
+        var name = BackupName.ForManifest(manifest);
+        var content = ManifestSerializer.Write(manifest, key);
         if (
             !await target.PutNewAsync(name, content, cancellationToken)
             && (await target.GetAsync(name, ManifestValidator.MaxBytes, cancellationToken))
@@ -336,10 +337,8 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
     {
         for (var number = 0; number < manifest.Parts.Length; number++)
         {
-            var (part, expected) = (
-                BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number),
-                manifest.Parts[number].StoredBytes
-            );
+            var part = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
+            var expected = manifest.Parts[number].StoredBytes;
             if (!sizes.TryGetValue(part, out var size))
                 return $"the object {part} is missing";
             if (size != expected)

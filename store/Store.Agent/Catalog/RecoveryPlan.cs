@@ -224,7 +224,8 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         List<Manifest> chain = [full];
         while (true)
         {
-            var (to, index) = (chain[^1].To, chain[^1].AppliedIndex);
+            var to = chain[^1].To;
+            var index = chain[^1].AppliedIndex;
             var next = backups
                 .Where(incremental =>
                     incremental.IsFull ? allowFullBackups && incremental.Compacted <= to : incremental.From <= to

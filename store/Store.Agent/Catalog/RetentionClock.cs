@@ -31,7 +31,9 @@ static class RetentionClock
     {
         var dated = new Dictionary<Manifest, Manifest>(ReferenceEqualityComparer.Instance);
         var done = new HashSet<Manifest>(ReferenceEqualityComparer.Instance);
-        var (measured, assumed, maxGap) = (0L, 0L, OldGapMs);
+        var measured = 0L;
+        var assumed = 0L;
+        var maxGap = OldGapMs;
         (RecoveryPoint Point, long TimeMs)? previous = null;
         foreach (var each in BackupTimeline.Points(backups))
         {

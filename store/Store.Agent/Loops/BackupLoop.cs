@@ -151,7 +151,9 @@ sealed class BackupLoop(
     {
         if (full is not { IsCompleted: true } ended)
             return;
-        (full, fullInProgress, cachedCatalog) = (null, null, null);
+        full = null;
+        fullInProgress = null;
+        cachedCatalog = null;
         try
         {
             await ended;

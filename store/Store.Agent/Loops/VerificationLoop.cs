@@ -99,7 +99,8 @@ sealed class VerificationLoop(
             ? await services.Creator.CreateIncrementalAsync(end, withHash: true, stopping)
             : null;
         var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
-        (last, lastDirectory) = (result, directory);
+        last = result;
+        lastDirectory = directory;
         await SaveAsync(directory, result, stopping);
         state.SetVerification(result);
         if (result.Problem is null)

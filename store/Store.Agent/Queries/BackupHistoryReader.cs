@@ -122,13 +122,15 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     static IEnumerable<IReadOnlyList<T>> InChunks<T>(IEnumerable<T> items)
         where T : IMessage
     {
-        var (chunk, bytes) = (new List<T>(), 0);
+        var chunk = new List<T>();
+        var bytes = 0;
         foreach (var item in items)
         {
             if (bytes > 0 && bytes + item.CalculateSize() > ChunkBytes)
             {
                 yield return chunk;
-                (chunk, bytes) = ([], 0);
+                chunk = [];
+                bytes = 0;
             }
             chunk.Add(item);
             bytes += item.CalculateSize();

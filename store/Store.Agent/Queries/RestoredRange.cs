@@ -31,7 +31,9 @@ sealed class RestoredRange : IDisposable
         ByteString rangeEnd
     )
     {
-        (this.directory, this.space, this.engine) = (directory, space, engine);
+        this.directory = directory;
+        this.space = space;
+        this.engine = engine;
         view = StateMachine.Open(engine, new()).View.Pin();
         History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds())
         {
@@ -89,7 +91,8 @@ sealed class RestoredRange : IDisposable
     /// <summary>Records this backup as the source of a resolved revision, and returns the revision.</summary>
     public ResolvedRevision WithSource(ResolvedRevision resolved)
     {
-        (resolved.Source, resolved.Backup) = (Source.Backup, BackupId);
+        resolved.Source = Source.Backup;
+        resolved.Backup = BackupId;
         return resolved;
     }
 

@@ -61,7 +61,8 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
             var download = content.PartCount == 0 ? null : GetAsync(manifest, content.FirstPart, cancellationToken);
             for (var number = 0; number < content.PartCount; number++)
             {
-                var (part, stored) = (content.FirstPart + number, await download!);
+                var part = content.FirstPart + number;
+                var stored = await download!;
                 download = number + 1 < content.PartCount ? GetAsync(manifest, part + 1, cancellationToken) : null;
                 var from = file.Position;
                 foreach (var piece in PartCodec.Decode(stored, dataKey, content.Id, number))

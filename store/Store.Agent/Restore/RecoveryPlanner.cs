@@ -64,12 +64,11 @@ public static class RecoveryPlanner
     /// <returns>The error of the newer backup, or <c>null</c> if no such backup exists.</returns>
     static BackupException? FindUnusableAfter(CatalogContent content, RecoveryPlan plan, RecoveryTarget target)
     {
-        var (manifests, last) = (BackupName.ManifestsOf(plan.Chain[0].DirectoryPath), (ulong)plan.Until);
-        var (from, quietFrom, until) = (
-            TimestampOf(plan.RecoveryTime),
-            TimestampOf(LastCoveredTime(content, plan) + ClockTolerance),
-            TimestampOf(target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue)
-        );
+        var manifests = BackupName.ManifestsOf(plan.Chain[0].DirectoryPath);
+        var last = (ulong)plan.Until;
+        var from = TimestampOf(plan.RecoveryTime);
+        var quietFrom = TimestampOf(LastCoveredTime(content, plan) + ClockTolerance);
+        var until = TimestampOf(target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue);
         return content.Unusable.FirstOrDefault(problem =>
             problem.ManifestName is { } name
             && name.StartsWith(manifests, StringComparison.Ordinal)
@@ -115,7 +114,8 @@ public static class RecoveryPlanner
     /// </summary>
     static BackupException? FindUnusableInOtherCluster(CatalogContent content, RecoveryPlan plan)
     {
-        var (manifests, from) = (BackupName.ManifestsOf(plan.Chain[0].DirectoryPath), TimestampOf(plan.RecoveryTime));
+        var manifests = BackupName.ManifestsOf(plan.Chain[0].DirectoryPath);
+        var from = TimestampOf(plan.RecoveryTime);
         return content.Unusable.FirstOrDefault(problem =>
             problem is { ActualLocation: null, ManifestName: { } name }
             && !name.StartsWith(manifests, StringComparison.Ordinal)

@@ -15,7 +15,8 @@ public static class RestoreSpace
     /// <exception cref="BackupException">There is not enough free space.</exception>
     public static void Require(string dataDirectory, string? scratch, long bytes)
     {
-        var (state, disk) = (StateBytes(bytes), Volume.ForPath(dataDirectory));
+        var state = StateBytes(bytes);
+        var disk = Volume.ForPath(dataDirectory);
         if (scratch is null)
             Require(disk, state, bytes);
         else if (Volume.ForPath(scratch) is var other && other.IsSameAs(disk))

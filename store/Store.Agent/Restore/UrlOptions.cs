@@ -54,7 +54,8 @@ public sealed record UrlOptions(string? AuthorizationFile, string? CAFile, bool 
         CancellationToken cancellationToken
     )
     {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        var host = context.DnsEndPoint.Host;
+        var port = context.DnsEndPoint.Port;
         var addresses = (await Dns.GetHostAddressesAsync(host, cancellationToken))
             .Where(PublicAddress.IsPublic)
             .ToArray();

@@ -36,11 +36,12 @@ static class FullBackupEndpoint
             : Authorize(after, http.Request.Headers.Authorization.ToString(), member, token);
         // Without the "after" query parameter, any existing full backup would satisfy the request.
         if (code == StatusCodes.Status202Accepted && !http.Request.Query.ContainsKey("after"))
-            (code, message) = (
-                StatusCodes.Status400BadRequest,
+        {
+            code = StatusCodes.Status400BadRequest;
+            message =
                 "the 'after' parameter is required: use /full?after=ID, where ID is the value of lastFull.id in the"
-                    + " /status response"
-            );
+                + " /status response";
+        }
         if (code == StatusCodes.Status202Accepted)
             state.RequestFull(after, TimeProvider.System.GetUtcNow());
         http.Response.StatusCode = code;

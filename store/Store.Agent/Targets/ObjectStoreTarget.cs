@@ -11,7 +11,9 @@ public abstract class ObjectStoreTarget : IBackupTarget
 
     private protected ObjectStoreTarget(string location, LocationOptions.Server options, ServerConnector connector)
     {
-        (Location, this.options, Connector) = (location, options, connector);
+        Location = location;
+        this.options = options;
+        Connector = connector;
         requests = new(location, options.RequestTimeout, options.InitialRetryDelay, connector, FailureOf);
     }
 

@@ -28,7 +28,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         CancellationToken cancellationToken
     )
     {
-        var (at, started) = (time.GetUtcNow(), Stopwatch.GetTimestamp());
+        var at = time.GetUtcNow();
+        var started = Stopwatch.GetTimestamp();
         VerificationResult Result(long revision, bool hashCompared, string? problem) =>
             new(at, Stopwatch.GetElapsedTime(started), revision, hashCompared, problem, reader.Recipient is not null);
 

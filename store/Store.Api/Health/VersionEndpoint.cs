@@ -14,7 +14,9 @@ public static class VersionEndpoint
             return;
         var view = node.View.Cluster;
         var cluster = view.Version is { Length: > 0 } agreed ? agreed : "not_decided";
-        var (etcd, storage, own) = (ServerVersion.Etcd, ServerVersion.StorageOf(view), ServerVersion.Product);
+        var etcd = ServerVersion.Etcd;
+        var storage = ServerVersion.StorageOf(view);
+        var own = ServerVersion.Product;
         await PlainResponse.WriteAsync(
             http,
             StatusCodes.Status200OK,

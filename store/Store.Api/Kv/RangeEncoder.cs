@@ -87,7 +87,8 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         // The header's five varint fields occupy less than 128 bytes, so its length prefix fits in one byte.
         var length = HeaderBytes;
         var span = writer.GetSpan(2 + length);
-        (span[0], span[1]) = (HeaderTag, (byte)length);
+        span[0] = HeaderTag;
+        span[1] = (byte)length;
         var offset = 2 + WriteField(span[2..], ClusterTag, identity.ClusterId);
         offset += WriteField(span[offset..], MemberTag, identity.MemberId.Value);
         offset += WriteField(span[offset..], RevisionTag, (ulong)revision.Value);
@@ -109,7 +110,8 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace, int next)
     {
         var growth = keyspace.IsIdentity ? 0 : MaxRowGrowthBytes;
-        var (end, bytes) = (next, 0);
+        var end = next;
+        var bytes = 0;
         for (var count = rows.Count; end < count; end++)
         {
             var rowBytes = RowBytes(rows[end].Length) + growth;

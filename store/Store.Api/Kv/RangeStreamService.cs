@@ -48,7 +48,8 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
     /// <summary>Sends one chunk. Returns <c>false</c> if the client has disconnected.</summary>
     async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RpcCall call)
     {
-        var (writer, timeout) = (call.Http.Response.BodyWriter, flow.SendTimeout);
+        var writer = call.Http.Response.BodyWriter;
+        var timeout = flow.SendTimeout;
         // Only the last chunk includes the header and the count.
         RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, node.Status, chunk.More, chunk.Count) : null;
         var size = RangeEncoder.RowBytes(chunk.KeyValues, call.Keyspace) + (envelope?.EnvelopeBytes ?? 0);

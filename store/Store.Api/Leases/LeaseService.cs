@@ -171,7 +171,8 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
         var remainingSeconds = new long[ids.Length];
         for (var first = 0; first < ids.Length; first += PageSize)
         {
-            var (from, to) = (first, Math.Min(first + PageSize, ids.Length));
+            var from = first;
+            var to = Math.Min(first + PageSize, ids.Length);
             await node.ReadLeasesAsync(leases =>
             {
                 for (var i = from; i < to; i++)

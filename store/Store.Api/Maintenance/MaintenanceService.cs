@@ -40,7 +40,9 @@ public sealed class MaintenanceService(
     public ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
     {
         var stateError = node.StateError;
-        var (view, raft, bytes) = (node.View, node.Status, size());
+        var view = node.View;
+        var raft = node.Status;
+        var bytes = size();
         var response = new StatusResponse
         {
             Header = Header(view, raft),
@@ -68,7 +70,8 @@ public sealed class MaintenanceService(
         if (raft.Leader.IsNone)
         {
             response.Errors.Add(StatusMapping.ToStatus(StoreError.NoLeader).Detail);
-            (response.LastLogTerm, response.LastLogIndex) = (raft.LastTerm.Value, raft.LastIndex.Value);
+            response.LastLogTerm = raft.LastTerm.Value;
+            response.LastLogIndex = raft.LastIndex.Value;
             response.LastWriteMs = new DateTimeOffset(lastWrite()).ToUnixTimeMilliseconds();
         }
         if (raft.RecoveryText is { } recovery)

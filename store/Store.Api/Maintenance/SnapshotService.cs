@@ -57,7 +57,8 @@ public sealed class SnapshotService(INode node, MemberIdentity identity, FlowCon
             call.Aborted
         );
         var header = identity.Header(view.View.Revision, node.Status);
-        var (total, size) = (layout.SizeBytes, ByteSize.Format(layout.SizeBytes));
+        var total = layout.SizeBytes;
+        var size = ByteSize.Format(layout.SizeBytes);
         SnapshotServiceLog.DatabaseSending(logger, total, size);
         await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
             flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(header, blob, left), call.Aborted))
@@ -80,7 +81,8 @@ public sealed class SnapshotService(INode node, MemberIdentity identity, FlowCon
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var blob = new byte[BlobBytes];
-        var (filled, left) = (0, sizeBytes);
+        var filled = 0;
+        var left = sizeBytes;
         foreach (var chunk in chunks)
         {
             for (var rest = chunk; !rest.IsEmpty; )

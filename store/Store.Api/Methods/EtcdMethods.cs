@@ -287,7 +287,8 @@ public static class EtcdMethods
     {
         const MethodTraits Standard = OnLearners | Unmetered;
         ServiceDescriptor[] described = [.. Services, .. HealthReflection.Descriptor.Services];
-        var (v1, v1Alpha) = (new ReflectionV1ServiceImpl(described), new ReflectionServiceImpl(described));
+        var v1 = new ReflectionV1ServiceImpl(described);
+        var v1Alpha = new ReflectionServiceImpl(described);
         return
         [
             new Unary<HealthCheckRequest>(health.CheckAsync, Public, Standard | WithoutState)

@@ -42,7 +42,10 @@ public sealed class SimpleTokens : ITokens
     /// </param>
     public SimpleTokens(INode node, TimeSpan timeToLive, long maxBytes, TimeProvider time)
     {
-        (this.node, this.timeToLive, this.maxBytes, this.time) = (node, timeToLive, maxBytes, time);
+        this.node = node;
+        this.timeToLive = timeToLive;
+        this.maxBytes = maxBytes;
+        this.time = time;
         lastSweep = time.GetTimestamp();
         node.TokenGranted += OnTokenGranted;
     }
@@ -91,7 +94,8 @@ public sealed class SimpleTokens : ITokens
     {
         if (!tokens.TryGetValue(token, out var entry))
             return null;
-        var (now, auth) = (time.GetTimestamp(), node.View.Auth);
+        var now = time.GetTimestamp();
+        var auth = node.View.Auth;
         // A token is stored shortly before the state view that contains its user is published, so the token can be
         // newer than the current view.
         if (entry.Revision > auth.Revision)
@@ -109,7 +113,8 @@ public sealed class SimpleTokens : ITokens
     {
         if (bytes < maxBytes && time.GetElapsedTime(lastSweep, now) < SweepInterval)
             return;
-        (lastSweep, bytes) = (now, 0);
+        lastSweep = now;
+        bytes = 0;
         foreach (var entry in tokens)
             if (time.GetElapsedTime(entry.Value.LastSeen, now) >= timeToLive)
                 tokens.TryRemove(entry);

@@ -17,7 +17,9 @@ public sealed class TokenKey : SecurityKey
     /// <param name="verify">The verification function, which receives the signed data and the signature.</param>
     public TokenKey(string method, Func<byte[], byte[]>? sign, Func<byte[], byte[], bool> verify)
     {
-        (Method, this.sign, this.verify) = (method, sign, verify);
+        Method = method;
+        this.sign = sign;
+        this.verify = verify;
         CryptoProviderFactory = new ProviderFactory(this);
     }
 

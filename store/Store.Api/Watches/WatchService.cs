@@ -28,7 +28,8 @@ public sealed class WatchService(
     /// </summary>
     public async Task WatchAsync(RequestStream<WatchRequest> requests, RpcCall call)
     {
-        var (http, stream) = (call.Http, call.Stream!);
+        var http = call.Http;
+        var stream = call.Stream!;
         using var session = new WatchSession(
             feed,
             CreateOutput(call),

@@ -214,7 +214,8 @@ sealed class WatchSession : IDisposable
     {
         if (CurrentKeyspace() is not (true, { } tenant) || tenant.Since == tenantSince)
             return;
-        (tenantSince, output.Keyspace) = (tenant.Since, tenant.Keyspace);
+        tenantSince = tenant.Since;
+        output.Keyspace = tenant.Keyspace;
         var restored = new Revision(tenant.Record.Operation?.EndRevision ?? tenant.Record.CreatedRevision);
         requests.Insert(0, stream => stream.CancelAll(restored));
     }

@@ -23,7 +23,8 @@ static class ActivityFormat
                 responses.ForEach(run.WriteJson);
             else
                 groups.ForEach(group => run.Out.WriteLine(ControlCharacters.Escape(Describe(group), kept: "\n")));
-            (request.UntilRevision, remaining) = (responses[0].NextRevision, remaining - groups.Count);
+            request.UntilRevision = responses[0].NextRevision;
+            remaining = remaining - groups.Count;
             if (request.UntilRevision == 0 && responses[0].RequiredRole is { Length: > 0 } role)
                 await run.Error.WriteLineAsync($"Compacted history was not searched; it requires the role {role}.");
         } while (request.UntilRevision > 0 && remaining > 0);

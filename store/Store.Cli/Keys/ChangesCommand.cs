@@ -82,7 +82,9 @@ static class ChangesCommand
             return await run.WriteJsonAsync(responses);
         ResolvedRevision? since = null;
         var requiredRole = "";
-        var (total, revision, inRevision) = (0L, 0L, 0);
+        var total = 0L;
+        var revision = 0L;
+        var inRevision = 0;
         await foreach (var response in responses)
         {
             since = response.Since ?? since;
@@ -93,7 +95,8 @@ static class ChangesCommand
                 if (change.Position.Revision != revision)
                 {
                     WriteOmitted(run.Out, revision, inRevision);
-                    (revision, inRevision) = (change.Position.Revision, 0);
+                    revision = change.Position.Revision;
+                    inRevision = 0;
                 }
                 if (inRevision++ < LinesPerRevision)
                     await run.Out.WriteLineAsync(ChangeFormat.Line(change, keyWidth));

@@ -62,7 +62,8 @@ static class DiffCommand
         await using var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 << 10);
         DifferenceResponse? first = null;
         List<Change> buffered = [];
-        var (count, lacksTimes) = (0L, false);
+        var count = 0L;
+        var lacksTimes = false;
         await foreach (var response in responses)
         {
             first ??= response;

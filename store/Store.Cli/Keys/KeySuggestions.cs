@@ -19,7 +19,8 @@ static class KeySuggestions
     /// </param>
     public static async Task<string> FindAsync(HistoryInvocation run, string? missingOption = null)
     {
-        var (keys, name) = (run.Keys, run.Keys.Name);
+        var keys = run.Keys;
+        var name = run.Keys.Name;
         try
         {
             if (keys.IsSingleKey && await RecentKeysAsync(run, keys.Key) is { Count: > 0 } found)

@@ -110,7 +110,8 @@ static class RestoreKeysCommand
         };
         return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
         {
-            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.DryRun = step == RestoreStep.Plan;
+            request.CheckOnly = step == RestoreStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RestoreAsync(request);
         }).RunAsync(_ => RestoreObjectsAsync(run, request.To));

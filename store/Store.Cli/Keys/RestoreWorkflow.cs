@@ -74,12 +74,14 @@ sealed class RestoreWorkflow(
     /// <summary>Returns the plan, or else the first Kubernetes object that requires the API server.</summary>
     async Task<(Plan? Plan, KubernetesKey? Object)> ReadPlanAsync()
     {
-        var (printer, encrypted) = (new PlanPrinter(run.Out, printsAll: isDryRun), new EncryptedValues(run.Connection));
+        var printer = new PlanPrinter(run.Out, printsAll: isDryRun);
+        var encrypted = new EncryptedValues(run.Connection);
         RestoreResponse? first = null,
             last = null;
         await foreach (var response in send(RestoreStep.Plan, 0))
         {
-            (first, last) = (first ?? response, response);
+            first = first ?? response;
+            last = response;
             if (
                 !run.Has(Raw)
                 && response.Changes.Select(change => change.ObjectKey()).OfType<KubernetesKey>().FirstOrDefault()

@@ -44,7 +44,8 @@ static class RevertCommand
         var request = new RevertRequest { Revision = revision, Raw = run.Has(RestoreWorkflow.Raw) };
         return new RestoreWorkflow(run, restoresAll: false, (step, planned) =>
         {
-            (request.DryRun, request.CheckOnly) = (step == RestoreStep.Plan, step == RestoreStep.Check);
+            request.DryRun = step == RestoreStep.Plan;
+            request.CheckOnly = step == RestoreStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RevertAsync(request);
         }).RunAsync(found => throw BypassesApiServer(revision, found));

@@ -44,7 +44,8 @@ static class ShowCommand
             return await run.WriteJsonAsync(run.Masked(responses));
         // Redirected output must match the stored value byte for byte.
         await using var bytes = Console.OpenStandardOutput();
-        var (found, hasMasked) = (false, false);
+        var found = false;
+        var hasMasked = false;
         await foreach (var keyValue in responses.SelectMany(response => response.Kvs))
         {
             found = true;
@@ -63,7 +64,8 @@ static class ShowCommand
             await run.Error.WriteLineAsync("Secret data is masked. To print it, add --reveal.");
         if (found)
             return 0;
-        var (name, suggestion) = (run.Keys.Name, await KeySuggestions.FindAsync(run));
+        var name = run.Keys.Name;
+        var suggestion = await KeySuggestions.FindAsync(run);
         throw new ConfigurationException(
             $"'{name}' did not exist at that point in time; to list its changes, run 'store history"
                 + $" {name}'{(suggestion.Length > 0 ? "." : "")}{suggestion}"

@@ -22,8 +22,11 @@ public sealed class ApiServer : IDisposable
     readonly KubernetesClientConfiguration configuration;
     readonly k8s.Kubernetes client;
 
-    ApiServer(KubernetesClientConfiguration configuration) =>
-        (this.configuration, client) = (configuration, new(configuration));
+    ApiServer(KubernetesClientConfiguration configuration)
+    {
+        this.configuration = configuration;
+        client = new(configuration);
+    }
 
     /// <summary>The server's URL and the context's name, for messages.</summary>
     public string Name =>

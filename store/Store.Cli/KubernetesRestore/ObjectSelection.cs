@@ -50,7 +50,8 @@ sealed class ObjectSelection(MemberConnection connection, ObjectRestoreRequest r
         // The objects that are still unchanged in a terminating namespace are about to be deleted too.
         if (NamespaceKey is { } key && ObjectHistory.IsTerminating((await history.CurrentAsync(key))?.Value))
         {
-            (runtimeObjects, otherKeys) = (0, 0);
+            runtimeObjects = 0;
+            otherKeys = 0;
             var content = new ContentRequest
             {
                 Key = range.Key,

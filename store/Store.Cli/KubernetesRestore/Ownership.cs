@@ -25,10 +25,12 @@ sealed class Ownership(ApiServer server, PlannedOwners planned, string? user, Ca
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
     public async Task<string?> RestoreAsync(RestoredObject restored, List<string> notes)
     {
-        var (owners, newUids) = (new List<JsonNode>(), new Dictionary<string, string>(StringComparer.Ordinal));
+        var owners = new List<JsonNode>();
+        var newUids = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var owner in OwnersOf(restored.Resource))
         {
-            var (type, space) = (await TypeOfAsync(owner), restored.Key.Namespace);
+            var type = await TypeOfAsync(owner);
+            var space = restored.Key.Namespace;
             if (owner.Text("uid") is not { } old || await UidOfAsync(owner, type, space) is not { } uid)
             {
                 // The object stays unfinished, so that a later run restores the reference.

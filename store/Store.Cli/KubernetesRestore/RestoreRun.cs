@@ -101,7 +101,8 @@ sealed class RestoreRun(
 
     async Task<RestoredObject> LoadAsync(PlannedObject planned)
     {
-        var (key, value) = (planned.Key, planned.Restored!);
+        var key = planned.Key;
+        var value = planned.Restored!;
         if (planned.Type is { } type)
             return RestoredObject.Read(key, type, value)!;
         type = await EncryptedValues.TypeOfAsync(new(server), key, cancellation)

@@ -32,7 +32,8 @@ static class ServedVersions
             served.Contains(resource.Text("apiVersion")!) ? resource.Text("apiVersion")
             : definition.Text("spec", "conversion", "strategy") == "Webhook" ? null
             : served.FirstOrDefault();
-        var (kind, scope) = (definition.Text("spec", "names", "kind") ?? "", definition.Text("spec", "scope"));
+        var kind = definition.Text("spec", "names", "kind") ?? "";
+        var scope = definition.Text("spec", "scope");
         return version is null ? null : new(version, key.Resource.Plural, kind, scope == "Namespaced");
     }
 

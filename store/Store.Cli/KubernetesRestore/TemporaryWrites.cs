@@ -23,7 +23,8 @@ sealed class TemporaryWrites(MemberConnection connection)
     /// <exception cref="ConfigurationException">Another client changed the object.</exception>
     public async Task<long> WriteAsync(KubernetesKey key, ByteString value)
     {
-        var (stored, record) = (ObjectHistory.BytesOf(key), RecordKey(key));
+        var stored = ObjectHistory.BytesOf(key);
+        var record = RecordKey(key);
         var previous = await GetAsync(stored) ?? new() { Key = stored };
         var finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using PosixSignalRegistration interrupt = Defer(PosixSignal.SIGINT, finished.Task),
@@ -97,7 +98,8 @@ sealed class TemporaryWrites(MemberConnection connection)
         {
             if (attempt == Retries.ConflictAttempts)
                 throw new ConfigurationException($"cannot remove the temporary value of {ObjectText.Title(key)}");
-            var (previous, current) = (KeyValue.Parser.ParseFrom(record.Value), await GetAsync(stored));
+            var previous = KeyValue.Parser.ParseFrom(record.Value);
+            var current = await GetAsync(stored);
             var (rollsBack, isConflict) = Decide(previous, record.ModRevision, current, isRecent);
             var request = new TxnRequest
             {

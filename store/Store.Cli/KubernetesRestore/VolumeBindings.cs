@@ -50,10 +50,8 @@ static class VolumeBindings
     public static IEnumerable<PlannedObject> Plan(PlannedObject claim, KubernetesKey key, ByteString? stored)
     {
         var volume = stored is null ? null : KubernetesObject.Read(stored);
-        var (old, current) = (
-            KubernetesObject.Read(claim.Restored!)!,
-            claim.Current is { } now ? KubernetesObject.Read(now) : null
-        );
+        var old = KubernetesObject.Read(claim.Restored!)!;
+        var current = claim.Current is { } now ? KubernetesObject.Read(now) : null;
         var isCreated = claim.Action == ObjectAction.Create;
         if (stored is not null && volume is null)
             return isCreated

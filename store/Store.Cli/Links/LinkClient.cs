@@ -97,7 +97,9 @@ sealed class LinkClient(Invocation run, string tenant)
         string advice
     )
     {
-        var (waited, progress, outage) = (Stopwatch.StartNew(), new ProgressPrinter(run.Error), (string?)null);
+        var waited = Stopwatch.StartNew();
+        var progress = new ProgressPrinter(run.Error);
+        var outage = (string?)null;
         while (LinkIn(status) is { } link && !isDone(link))
         {
             var state = outage ?? LinkFormat.Summary(link);
@@ -107,7 +109,8 @@ sealed class LinkClient(Invocation run, string tenant)
             await Task.Delay(PollInterval);
             try
             {
-                (status, outage) = (await StatusAsync(), null);
+                status = await StatusAsync();
+                outage = null;
             }
             catch (ClientException e) when (e.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
             {

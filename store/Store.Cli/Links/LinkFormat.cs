@@ -39,7 +39,8 @@ static class LinkFormat
     /// <summary>Returns a label and a value for each property. A value is empty if it does not apply.</summary>
     public static string[][] Fields(LinkStatus link)
     {
-        var (progress, isFollowing) = (link.Progress, link.Link.Stage == LinkStage.Following);
+        var progress = link.Progress;
+        var isFollowing = link.Link.Stage == LinkStage.Following;
         return
         [
             ["Source:", Source(link.Link.Source)],

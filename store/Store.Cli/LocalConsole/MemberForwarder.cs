@@ -13,7 +13,8 @@ sealed class MemberForwarder(MemberConnection connection)
 {
     public async Task CallAsync(JsonExchange exchange, MethodDescriptor method)
     {
-        var (request, aborted) = (await exchange.ReadAsync(method.InputType), exchange.Http.RequestAborted);
+        var request = await exchange.ReadAsync(method.InputType);
+        var aborted = exchange.Http.RequestAborted;
         var responses = connection.Member.StreamAsync(
             (channel, headers) =>
                 channel
@@ -34,7 +35,8 @@ sealed class MemberForwarder(MemberConnection connection)
         connection.Member.InvokeAsync(
             async (_, headers) =>
             {
-                var (http, token) = (exchange.Http, WithBrowserToken(headers, exchange).GetValue("token"));
+                var http = exchange.Http;
+                var token = WithBrowserToken(headers, exchange).GetValue("token");
                 using var response = await connection.Member.GetAsync("/metrics", token, http.RequestAborted);
                 http.Response.StatusCode = (int)response.StatusCode;
                 http.Response.ContentType = "text/plain; charset=utf-8";

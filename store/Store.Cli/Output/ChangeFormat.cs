@@ -27,11 +27,15 @@ static class ChangeFormat
     {
         var keyWidth = KeyWidth(changes);
         var line = new StringBuilder(capacity: 1024);
-        var (time, timeMs) = ("", -1L);
+        var time = "";
+        var timeMs = -1L;
         foreach (var change in changes)
         {
             if (change.TimeMs != timeMs)
-                (time, timeMs) = (TimeFormat.Format(change.TimeMs), change.TimeMs);
+            {
+                time = TimeFormat.Format(change.TimeMs);
+                timeMs = change.TimeMs;
+            }
             output.WriteLine(AppendLine(line.Clear(), change, keyWidth, time));
         }
     }
@@ -84,8 +88,10 @@ static class ChangeFormat
     {
         if (change.Masked)
             return line.Append("   (masked)");
-        var (before, after) = (change.Before?.Value, change.After?.Value);
-        var (beforeText, afterText) = (Text(before), Text(after));
+        var before = change.Before?.Value;
+        var after = change.After?.Value;
+        var beforeText = Text(before);
+        var afterText = Text(after);
         var isLong = beforeText?.Length > MaxValueWidth || afterText?.Length > MaxValueWidth;
         var start = isLong ? Math.Max(0, beforeText.AsSpan().CommonPrefixLength(afterText) - ContextLength) : 0;
         line.Append("   ");

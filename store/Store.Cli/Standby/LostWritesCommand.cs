@@ -30,7 +30,9 @@ static class LostWritesCommand
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
-        var (last, count, masked) = (new LostWritesResponse(), 0L, 0L);
+        var last = new LostWritesResponse();
+        var count = 0L;
+        var masked = 0L;
         await foreach (var page in run.Link.LostWritesAsync())
         {
             var writes = page.Writes.Select(write => (write, IsMasked: Mask(run, write))).ToList();

@@ -68,9 +68,13 @@ static class RejoinCommand
 
     static async Task<string> DescribeLostWritesAsync(StandbyInvocation run)
     {
-        var (last, count) = (new LostWritesResponse(), 0L);
+        var last = new LostWritesResponse();
+        var count = 0L;
         await foreach (var page in run.Link.LostWritesAsync())
-            (last, count) = (page, count + page.Writes.Count);
+        {
+            last = page;
+            count = count + page.Writes.Count;
+        }
         return $"Writes after revision {last.CommonRevision} that only this cluster has:"
             + $" {(last.IncompleteUntil > 0 ? "at least " : "")}{count} (see 'store standby lost-writes').";
     }

@@ -72,7 +72,8 @@ static class TenantExportCommand
     {
         await using var file = PrivateFile.Create(path, bufferSize: 0);
         using var call = tenants.Export(new() { Name = run.Name }, headers);
-        var (header, progress) = (new ResponseHeader(), new ProgressPrinter(run.Error));
+        var header = new ResponseHeader();
+        var progress = new ProgressPrinter(run.Error);
         await foreach (var chunk in call.ResponseStream.ReadAllAsync())
         {
             await file.WriteAsync(chunk.Blob.Memory);

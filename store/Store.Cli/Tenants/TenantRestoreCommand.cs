@@ -64,7 +64,8 @@ static class TenantRestoreCommand
                 return 1;
             }
             // An age such as 10m would select a later revision by now.
-            (request.To, request.DryRun) = (new() { Revision = response.Plan.To.Revision }, false);
+            request.To = new() { Revision = response.Plan.To.Revision };
+            request.DryRun = false;
             response = await SendAsync(run, request);
         }
         return await WaitAsync(run, request.Token, response);
@@ -98,7 +99,8 @@ static class TenantRestoreCommand
 
     static async Task<int> WaitAsync(TenantInvocation run, string token, TenantResponse response)
     {
-        var (plan, progress) = (response.Plan, new ProgressPrinter(run.Error));
+        var plan = response.Plan;
+        var progress = new ProgressPrinter(run.Error);
         var tenant = await run.WaitAsync(current =>
         {
             if (current.Operation is not { EndRevision: 0 } running || running.Token != token)

@@ -22,7 +22,8 @@ static class TenantUnfenceCommand
     static async Task<int> RunAsync(TenantInvocation run)
     {
         var response = await run.GetAsync();
-        var (name, state) = (TenantFormat.Name(response.Tenant), response.Tenant.State);
+        var name = TenantFormat.Name(response.Tenant);
+        var state = response.Tenant.State;
         if (state == TenantState.Active)
             return run.Report(response, $"Tenant {name} is not fenced.");
         if (state != TenantState.Moved)

@@ -20,7 +20,8 @@ sealed class TenantUpload(TenantInvocation run, TenantImportStart start, Importe
     IEnumerable<TenantImportRequest> Requests()
     {
         yield return new() { Start = start };
-        var (progress, sent) = (new ProgressPrinter(run.Error), 0L);
+        var progress = new ProgressPrinter(run.Error);
+        var sent = 0L;
         foreach (var batch in Batches().OfType<TenantBatch>())
         {
             yield return new() { Leases = { batch.Leases }, Puts = { batch.Puts } };

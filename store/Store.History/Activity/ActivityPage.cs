@@ -50,7 +50,8 @@ sealed class ActivityPage(int limit)
         NextRevision = isOneRevision ? overflow - 1 : overflow;
         for (var i = changes.Count - 1; i >= 0; i--)
         {
-            var (revision, timeMs) = (changes[i].Revision, times[i]);
+            var revision = changes[i].Revision;
+            var timeMs = times[i];
             if (revision <= NextRevision)
                 break;
             if (i < changes.Count - 1 && revision < changes[i + 1].Revision && CanEndBefore(revision, timeMs))
@@ -71,7 +72,8 @@ sealed class ActivityPage(int limit)
 
     void Add(FoundChange change, long timeMs)
     {
-        var (key, deletion) = (change.Key, change.Deletion);
+        var key = change.Key;
+        var deletion = change.Deletion;
         var id = (
             change.Type,
             key.Directory.Prefix,

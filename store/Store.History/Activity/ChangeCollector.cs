@@ -72,7 +72,8 @@ sealed class ChangeCollector(HistoryReader reader, ActivityRequest request, long
 
     int Collect(ChangedKey key, NamespaceDeletion[] ofNamespace)
     {
-        var (history, work) = (key.History, 2);
+        var history = key.History;
+        var work = 2;
         var firstUpdate = key.Directory.IsHeartbeat ? 0 : history.FirstUpdate;
         for (var i = history.LastAt(until); i >= 0 && history.RevisionAt(i) > Math.Max(after, Overflow); i--, work++)
         {

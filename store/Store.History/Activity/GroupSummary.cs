@@ -20,8 +20,10 @@ sealed class GroupSummary(HistoryReader reader)
 
     public ChangeGroup Describe(PendingGroup group)
     {
-        var (last, first) = (group.Changes[0], group.Changes[^1]);
-        var (directory, restoreRevision) = (last.Key.Directory, (last.Deletion?.First ?? first.Revision) - 1);
+        var last = group.Changes[0];
+        var first = group.Changes[^1];
+        var directory = last.Key.Directory;
+        var restoreRevision = (last.Deletion?.First ?? first.Revision) - 1;
         var keys = group.Changes.DistinctBy(change => change.Key).OrderBy(change => change.Key.Order).ToList();
         var types = keys.GroupBy(change => change.Key.Directory.Resource).OrderByDescending(type => type.Count());
         var summary = new ChangeGroup

@@ -59,10 +59,12 @@ sealed class NamespaceDeletions(HistoryReader reader, KeySpan readable, long aft
             var isDeleted = history.IsDeletion(last);
             if (!isDeleted && (last < history.Count - 1 || !IsMarked(history, last, deletedMs: null)))
                 continue;
-            var (first, deletedMs) = (last, isDeleted ? reader.TimeOf(history.RevisionAt(last)) : default(long?));
+            var first = last;
+            var deletedMs = isDeleted ? reader.TimeOf(history.RevisionAt(last)) : default(long?);
             while (history.RevisionAt(first) > oldest && ValuesRead < budget && IsMarked(history, first - 1, deletedMs))
                 first--;
-            var (start, end) = (history.RevisionAt(first), isDeleted ? history.RevisionAt(last) : long.MaxValue);
+            var start = history.RevisionAt(first);
+            var end = isDeleted ? history.RevisionAt(last) : long.MaxValue;
             yield return new(Math.Max(start, oldest + 1), end, IsPartial: start <= oldest);
             if (ValuesRead >= budget)
                 yield break;

@@ -21,15 +21,14 @@ sealed class TimelineCounter
     /// <param name="start">The revision after which changes are counted, and the time at which to start.</param>
     public TimelineCounter(HistoryReader reader, ResolvedRevision start, long buckets)
     {
-        var (nowMs, limit) = (reader.Clock.WallMs, buckets <= 0 ? DefaultBuckets : Math.Clamp(buckets, 2, MaxBuckets));
+        var nowMs = reader.Clock.WallMs;
+        var limit = buckets <= 0 ? DefaultBuckets : Math.Clamp(buckets, 2, MaxBuckets);
         var startMs = Math.Clamp(start.TimeMs, 0, nowMs);
         var width = Widths().First(width => nowMs / width - startMs / width < limit);
-        (this.reader, firstRevision, firstMs, Response.BucketMs) = (
-            reader,
-            start.Revision,
-            startMs / width * width,
-            width
-        );
+        this.reader = reader;
+        firstRevision = start.Revision;
+        firstMs = startMs / width * width;
+        Response.BucketMs = width;
     }
 
     public TimelineResponse Response { get; } = new();
@@ -55,7 +54,8 @@ sealed class TimelineCounter
     public int Count(in KeyHistory history, byte[] _, KeyDirectory directory)
     {
         var firstUniform = directory.IsHeartbeat ? 0 : history.FirstUpdate;
-        var (work, bucket) = (0, starts.Count - 1);
+        var work = 0;
+        var bucket = starts.Count - 1;
         for (var i = history.Count - 1; i >= 0 && history.RevisionAt(i) > firstRevision; work++)
         {
             while (starts[bucket] >= history.RevisionAt(i))

@@ -38,8 +38,10 @@ sealed class UsageCounter(UsageRequest request)
             }
         );
         var bytes = Keyspace.WithoutPrefix(key).Length + history.ValueBytes;
-        (entry.Keys, entry.Bytes) = (entry.Keys + 1, entry.Bytes + bytes);
-        (total.Keys, total.Bytes) = (total.Keys + 1, total.Bytes + bytes);
+        entry.Keys = entry.Keys + 1;
+        entry.Bytes = entry.Bytes + bytes;
+        total.Keys = total.Keys + 1;
+        total.Bytes = total.Bytes + bytes;
         return 2;
     }
 

@@ -43,11 +43,13 @@ public static class DisplayValues
             }
         foreach (var change in ChangesOf(response))
         {
-            var (before, after) = (change.Before?.Value, change.After?.Value);
+            var before = change.Before?.Value;
+            var after = change.After?.Value;
             change.Heartbeat = display != ValueDisplay.MaskedSecrets && IsHeartbeat(change);
             var first = Convert(change.Before, after, "before", display);
             var second = Convert(change.After, before, "after", display);
-            (change.Kubernetes, change.Masked) = (first.IsObject || second.IsObject, first.IsMasked || second.IsMasked);
+            change.Kubernetes = first.IsObject || second.IsObject;
+            change.Masked = first.IsMasked || second.IsMasked;
         }
         return response;
     }

@@ -44,7 +44,8 @@ sealed class KubernetesDecoder(int maxNodes)
     public JsonObject? Envelope(ReadOnlyMemory<byte> envelope)
     {
         var type = Last(envelope, 1).Bytes;
-        var (version, kind) = (Last(type, 1).Text, Last(type, 2).Text);
+        var version = Last(type, 1).Text;
+        var kind = Last(type, 2).Text;
         if (kind.Length == 0)
             return null;
         var read = new JsonObject { ["apiVersion"] = version, ["kind"] = kind };

@@ -16,7 +16,8 @@ public static class KubernetesEncoder
 
     public static byte[] Encode(JsonObject resource)
     {
-        var (version, kind) = (resource.Text("apiVersion")!, resource.Kind());
+        var version = resource.Text("apiVersion")!;
+        var kind = resource.Kind();
         var message = KubernetesSchema.MessageOf(version, kind) ?? KubernetesSchema.UnknownKind;
         return
         [

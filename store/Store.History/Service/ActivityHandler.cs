@@ -77,7 +77,8 @@ public sealed class ActivityHandler(HistoryContextFactory contexts)
         await context.ScanAllAsync(() => scanner.Step(collector.Collect));
         var changes = await context.ScanAsync(collector.Drain);
         // In ascending order, all revisions of one second share a lookup.
-        var (times, done) = (new long[changes.Count], 0);
+        var times = new long[changes.Count];
+        var done = 0;
         await context.ScanAllAsync(() =>
         {
             for (var end = Math.Min(times.Length, done + TimesPerStep); done < end; done++)

@@ -67,7 +67,8 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
     /// </summary>
     public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long maxBytes)
     {
-        var (txn, bytes) = (new TxnRequest(), 0L);
+        var txn = new TxnRequest();
+        var bytes = 0L;
         foreach (var change in changes)
         {
             var compare = new Compare
@@ -87,7 +88,8 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
             if (bytes > 0 && (bytes + size > maxBytes || txn.Success.Count == ProposalCheck.MinOperations))
             {
                 yield return txn;
-                (txn, bytes) = (new(), 0);
+                txn = new();
+                bytes = 0;
             }
             txn.Compare.Add(compare);
             txn.Success.Add(operation);

@@ -75,7 +75,8 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             request.DeletionsOnly,
             request.KeysOnly
         );
-        var (count, more) = (0, false);
+        var count = 0;
+        var more = false;
         var changes = await context.ScanAsync(() => context.Reader.Changes(query, out count, out more));
         await context.Responses.SendAsync(
             response,

@@ -179,7 +179,8 @@ public sealed class HistoryContext(
     /// <summary>Lists changes from backups, without those from before the caller's tenant was created.</summary>
     public async IAsyncEnumerable<ChangesResponse> ChangesFromBackupsAsync(ChangesRequest query)
     {
-        var (created, hasReachedCreation) = (Reader.Scope.Created, false);
+        var created = Reader.Scope.Created;
+        var hasReachedCreation = false;
         await foreach (var message in Agent.QueryAsync(new() { Changes = query }))
         {
             if (message.Changes is not { } response || !response.Changes.All(change => Matches(change, query)))

@@ -42,7 +42,8 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, Val
             if (bytes > 0 && bytes + size > MessageBytes)
             {
                 await SendAsync(response);
-                (response, bytes) = (new(), 0);
+                response = new();
+                bytes = 0;
             }
             itemsOf(response).Add(item);
             bytes += size;

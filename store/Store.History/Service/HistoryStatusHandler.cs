@@ -73,7 +73,10 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
     static void RedactSizes(BackupsResponse response)
     {
         foreach (var backup in new[] { response.LastFull, response.LastIncremental }.OfType<BackupInfo>())
-            (backup.Bytes, backup.StoredBytes) = (0, 0);
+        {
+            backup.Bytes = 0;
+            backup.StoredBytes = 0;
+        }
         response.LastVerification?.DurationMs = 0;
     }
 }

@@ -40,7 +40,8 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
             return;
         }
         var response = FirstResponse(context, from, context.Resolver.Resolve(request.To));
-        var (start, end) = (new Revision(from.Revision), new Revision(response.To.Revision));
+        var start = new Revision(from.Revision);
+        var end = new Revision(response.To.Revision);
         if (!request.CountOnly)
         {
             var changes = context.Reader.Difference(request.Key, request.RangeEnd, start, end, request.KeysOnly);

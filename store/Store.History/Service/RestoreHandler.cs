@@ -87,7 +87,8 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             Before = new() { Revision = revision + 1 },
             Limit = ChangesHandler.MaxLimit,
         };
-        var (all, bytes) = (new ChangesResponse(), 0L);
+        var all = new ChangesResponse();
+        var bytes = 0L;
         try
         {
             await foreach (var response in context.ChangesFromBackupsAsync(query))

@@ -94,7 +94,8 @@ public sealed class RestoreWriter(
                 restore.PlannedRevision = context.Revision.Value;
             var command = new Command { Restore = restore };
             var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.For(restore));
-            (response.Header, response.Totals) = (result.Header, result.Totals);
+            response.Header = result.Header;
+            response.Totals = result.Totals;
             response.Revisions.Add(result.Header.Revision);
         }
         await context.Responses.SendAsync(response);
@@ -149,7 +150,8 @@ public sealed class RestoreWriter(
     )
     {
         var all = new List<Change>();
-        var (bytes, reserved) = (0L, 0L);
+        var bytes = 0L;
+        var reserved = 0L;
         await foreach (var change in changes)
         {
             var isOutdated = plannedRevision != 0 && change.Position?.Revision > plannedRevision;

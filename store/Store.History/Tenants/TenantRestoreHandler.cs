@@ -88,7 +88,8 @@ public sealed class TenantRestoreHandler(INode node, TenantService tenants, Tena
     /// <summary>Finds a point in time in the tenant's retained history, or else opens it in the backups.</summary>
     async Task<(ResolvedRevision, RangeSnapshot?)> ResolveAsync(Tenant tenant, PointInTime point, RpcCall call)
     {
-        var (from, end) = (tenant.Keys.From, tenant.Keys.RangeEnd);
+        var from = tenant.Keys.From;
+        var end = tenant.Keys.RangeEnd;
         Status tooOld;
         using (var view = node.View.Pin())
         {

@@ -43,7 +43,8 @@ public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions op
 
     public async Task RunAsync(TenantJob job)
     {
-        var (operation, changes) = (job.Operation, new TenantChanges(node, job.Tenant));
+        var operation = job.Operation;
+        var changes = new TenantChanges(node, job.Tenant);
         if (operation.Failure.Length > 0)
         {
             // A tenant that cannot be rolled back stays fenced, because its clients must not see half a restore.
@@ -80,7 +81,8 @@ public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions op
 
     async Task RestoreFromBackupsAsync(TenantJob job, TenantChanges changes)
     {
-        var (isTakeover, progress) = (job.Operation.MemberId != MemberId, job.Usage.OperationChanges);
+        var isTakeover = job.Operation.MemberId != MemberId;
+        var progress = job.Usage.OperationChanges;
         bool IsAdvancingElsewhere() => isTakeover && job.Usage.OperationChanges != progress;
         if (isTakeover)
         {
@@ -89,7 +91,8 @@ public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions op
             if (agents.IsEmpty || IsAdvancingElsewhere())
                 return;
         }
-        var (keys, revision) = (job.Tenant.Keys, job.Operation.To.Revision);
+        var keys = job.Tenant.Keys;
+        var revision = job.Operation.To.Revision;
         var agent = new AgentSession(agents, client, mayReadData: true, job.Canceled);
         var at = new PointInTime { Revision = revision };
         await using var backup = await RangeSnapshot.FromBackupsAsync(agent, at, keys.From, keys.RangeEnd);
@@ -101,7 +104,8 @@ public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions op
 
     async Task WriteAsync(TenantJob job, TenantChanges changes, IAsyncEnumerable<KeyVersions> keys)
     {
-        var (planner, batcher) = (await changes.CreatePlannerAsync(), new TenantBatcher(options.MaxRequestBytes));
+        var planner = await changes.CreatePlannerAsync();
+        var batcher = new TenantBatcher(options.MaxRequestBytes);
         await foreach (var key in keys)
             if (planner.Plan(key, out var put))
                 await WriteAsync(job, put is null ? batcher.Add(key.Key) : batcher.Add(put));

@@ -29,7 +29,10 @@ public sealed class CertificateStore
 
     CertificateStore(TlsOptions options, TlsFiles files, TimeProvider time, ILogger logger)
     {
-        (Options, this.files, this.time, this.logger) = (options, files, time, logger);
+        Options = options;
+        this.files = files;
+        this.time = time;
+        this.logger = logger;
         material = files.Parse();
         Suites = options.CipherSuites.IsEmpty ? null : new CipherSuitesPolicy(options.CipherSuites);
     }
@@ -109,7 +112,8 @@ public sealed class CertificateStore
         var next = read.Parse();
         if (GetValidityError(next) is { } expiry && GetValidityError(material) is null)
             throw new ConfigurationException(expiry);
-        (files, material) = (read, next);
+        files = read;
+        material = next;
         TlsLog.CertificatesReloaded(
             logger,
             Options.CertFile,

@@ -27,7 +27,8 @@ public static class SelfSignedCertificate
         if (!tls.SelfSigned)
             return tls;
         var directory = Path.Combine(dataDirectory, "fixtures", tls.FlagPrefix.Length == 0 ? "client" : "peer");
-        var (cert, key) = (Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
+        var cert = Path.Combine(directory, "cert.pem");
+        var key = Path.Combine(directory, "key.pem");
         try
         {
             if (!IsUsable(cert, key, time))

@@ -83,7 +83,8 @@ sealed class BootstrapGuard(
     {
         try
         {
-            var (attempt, since) = (0, network.Time.GetTimestamp());
+            var attempt = 0;
+            var since = network.Time.GetTimestamp();
             while (
                 !isDisabled && network.Time.GetElapsedTime(since) < PollTimeout && !await TryConfirmAsync(peer, attempt)
             )

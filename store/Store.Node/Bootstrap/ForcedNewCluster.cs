@@ -57,7 +57,8 @@ public static class ForcedNewCluster
     public static (HashSet<NodeId> Voters, HashSet<NodeId> Learners) Members(RaftStart start)
     {
         var config = start.Config ?? start.Snapshot.Config;
-        var (voters, learners) = (config.Voters.ToHashSet(), config.Learners.ToHashSet());
+        var voters = config.Voters.ToHashSet();
+        var learners = config.Learners.ToHashSet();
         foreach (
             var entry in start.Entries.Where(entry =>
                 entry.Index > start.Applied && entry.Kind == EntryKind.ConfigChange

@@ -56,7 +56,8 @@ public sealed class LogTimings(TimeProvider time)
             while (pendingWrites.TryPeek(out var write) && write.Sequence <= syncs[i].Sequence)
             {
                 pendingWrites.Dequeue();
-                (write.Observed, write.Persisted) = (now, syncs[i].Ended);
+                write.Observed = now;
+                write.Persisted = syncs[i].Ended;
             }
         }
         Volatile.Write(ref oldest, pendingWrites.TryPeek(out var next) ? next.Logged : 0);

@@ -46,13 +46,18 @@ sealed class LoopWatchdog(TimeSpan interval, Func<TimeSpan> cpuTime)
     {
         lock (gate)
         {
-            var (iterationsNow, cpuNow) = (Volatile.Read(ref iterations), cpuTime());
+            var iterationsNow = Volatile.Read(ref iterations);
+            var cpuNow = cpuTime();
             inIteration = iterationsNow == lastIterations ? inIteration + interval : TimeSpan.Zero;
             if (
                 iterationsNow != lastIterations
                 || (cpuNow - lastCpuTime >= MinCpuProgress && inIteration < MaxIterationTime)
             )
-                (lastIterations, lastCpuTime, stalled) = (iterationsNow, cpuNow, TimeSpan.Zero);
+            {
+                lastIterations = iterationsNow;
+                lastCpuTime = cpuNow;
+                stalled = TimeSpan.Zero;
+            }
             else
                 stalled += interval;
         }

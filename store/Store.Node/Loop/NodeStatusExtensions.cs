@@ -38,7 +38,8 @@ public static class NodeStatusExtensions
         {
             get
             {
-                var (cluster, self) = (node.View.Cluster, node.Status.Id);
+                var cluster = node.View.Cluster;
+                var self = node.Status.Id;
                 return node.Condition == StateCondition.Healthy || cluster.HasCorruptAlarm(self)
                     ? cluster.Alarms
                     : cluster.Alarms.Add(new() { MemberID = self.Value, Alarm = AlarmType.Corrupt });

@@ -44,17 +44,19 @@ public sealed class AutoCompactor(
         var interval = options.AutoCompactionMode == AutoCompactionMode.Revision ? RevisionInterval : samples.Interval;
         samples.Add(loop.View.Revision);
         using var timer = new PeriodicTimer(interval, time);
-        var (done, generation) = (Revision.None, loop.View.Replication.Record.Generation);
+        var done = Revision.None;
+        var generation = loop.View.Replication.Record.Generation;
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             var view = loop.View;
-            var (current, replication) = (view.Revision, view.Replication);
+            var current = view.Revision;
+            var replication = view.Replication;
             if (replication.Record.Generation != generation)
-                (samples, done, generation) = (
-                    new(options.AutoCompactionPeriod),
-                    Revision.None,
-                    replication.Record.Generation
-                );
+            {
+                samples = new(options.AutoCompactionPeriod);
+                done = Revision.None;
+                generation = replication.Record.Generation;
+            }
             var target =
                 options.AutoCompactionMode == AutoCompactionMode.Revision
                     ? replication.RevisionBefore(current, options.AutoCompactionRevisions)

@@ -36,7 +36,10 @@ sealed class FrameChannel : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        (this.input, this.output, this.bytesSent, this.time) = (input, output, bytesSent, time);
+        this.input = input;
+        this.output = output;
+        this.bytesSent = bytesSent;
+        this.time = time;
         aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         writeTimer = AbortTimer($"the peer accepted no data for {WriteTimeout.TotalSeconds} s");
         readTimer = AbortTimer($"the peer sent no data for {PeerLink.LivenessTimeout.TotalSeconds} s");

@@ -82,7 +82,8 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         {
             if (outbox.Count == 0 && !isClosed)
                 return;
-            (writer, idleWriter) = (idleWriter, null);
+            writer = idleWriter;
+            idleWriter = null;
         }
         writer?.SetResult();
     }

@@ -52,7 +52,10 @@ sealed class PeerLink : IAsyncDisposable
 
     public PeerLink(PeerNetwork network, NodeId id, IReadOnlyList<string> urls)
     {
-        (this.network, Id, Urls, Stopping) = (network, id, urls, stopping.Token);
+        this.network = network;
+        Id = id;
+        Urls = urls;
+        Stopping = stopping.Token;
         oneWay = new(id, network.Time, network.Logger);
         dialing = Task.Run(DialLoopAsync);
     }
@@ -232,7 +235,8 @@ sealed class PeerLink : IAsyncDisposable
         lock (gate)
         {
             change?.Invoke();
-            var (before, after) = (route, SelectRoute());
+            var before = route;
+            var after = SelectRoute();
             route = after;
             responseRoute = after is null && accepted is [.., var newest] ? newest.Connection : null;
             if (before is null && after is not null)

@@ -40,7 +40,11 @@ sealed class PeerNetwork : IAsyncDisposable
         ILogger logger
     )
     {
-        (ClusterId, Self, Tls, Time, Logger) = (clusterId, self, tls, time, logger);
+        ClusterId = clusterId;
+        Self = self;
+        Tls = tls;
+        Time = time;
+        Logger = logger;
         DialBacks = new(this);
         statusLog = new(self, time, logger);
         Validator = new(time, logger);
@@ -176,7 +180,10 @@ sealed class PeerNetwork : IAsyncDisposable
             if (stopped || urls.Count == 0 || Cluster.Removed.Contains(id))
                 return;
             if (links.TryGetValue(id, out var link))
-                (link.Urls, link.IsKnownMember) = (urls, isKnownMember);
+            {
+                link.Urls = urls;
+                link.IsKnownMember = isKnownMember;
+            }
             else
                 links = links.Add(id, new(this, id, urls) { IsKnownMember = isKnownMember });
         }

@@ -81,7 +81,9 @@ readonly record struct PeerRpcResponse(StoreError Error, long First = 0, long Se
     public static (ulong Number, PeerRpcResponse? Response) Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PayloadReader(payload);
-        var (number, first, second) = (reader.ReadUInt64(), (long)reader.ReadUInt64(), (long)reader.ReadUInt64());
+        var number = reader.ReadUInt64();
+        var first = (long)reader.ReadUInt64();
+        var second = (long)reader.ReadUInt64();
         return (
             number,
             PeerHeaders.ParseName<StoreError>(reader.ReadText()) is { } error ? new(error, first, second) : null

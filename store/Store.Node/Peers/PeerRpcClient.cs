@@ -23,7 +23,8 @@ sealed class PeerRpcClient(PeerNetwork network, NodeId id) : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        var (current, number) = (Connect(), Interlocked.Increment(ref lastNumber));
+        var current = Connect();
+        var number = Interlocked.Increment(ref lastNumber);
         var response = current.Pending[number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {

@@ -124,7 +124,13 @@ sealed class EngineFlusher(
     public void Replace(RocksEngine replacement, LogIndex durableUpTo)
     {
         lock (gate)
-            (engine, durable, newest, index, isFlushScheduled) = (replacement, durableUpTo, null, default, false);
+        {
+            engine = replacement;
+            durable = durableUpTo;
+            newest = null;
+            index = default;
+            isFlushScheduled = false;
+        }
     }
 
     /// <summary>Schedules saving the key index, regardless of its age.</summary>
@@ -177,7 +183,8 @@ sealed class EngineFlusher(
         {
             while (!isFlushScheduled && !(isRequested && newest is not null) && !stopping)
                 Monitor.Wait(gate);
-            (isFlushScheduled, isRequested) = (true, false);
+            isFlushScheduled = true;
+            isRequested = false;
             return stopping ? null : (engine, newest!);
         }
     }
@@ -226,7 +233,10 @@ sealed class EngineFlusher(
             // Record the index as saved even if saving failed. A member that is out of disk space must not retry
             // immediately, and compaction must be able to proceed.
             if (shouldSave && time.GetTimestamp() is var now)
-                (index, cooldownUntil) = (IndexAge.SavedAt(view), now + CooldownFactor * (now - started));
+            {
+                index = IndexAge.SavedAt(view);
+                cooldownUntil = now + CooldownFactor * (now - started);
+            }
         }
     }
 

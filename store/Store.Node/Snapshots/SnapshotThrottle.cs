@@ -36,7 +36,8 @@ sealed class SnapshotThrottle(Func<(ulong Entries, long Bytes)> written, int cpu
             var isBusy = (double)now.Entries - before.Entries >= BusyEntriesPerSecond * elapsed.TotalSeconds;
             var writeRate = (now.Bytes - before.Bytes) / elapsed.TotalSeconds;
             bucket.Rate = isBusy ? Math.Max(BytesPerSecondPerCpu * cpuCount, WriteRateFactor * writeRate) : 0;
-            (windowStart, before) = (time.GetTimestamp(), now);
+            windowStart = time.GetTimestamp();
+            before = now;
         }
         return bucket.Reserve(bytes);
     }

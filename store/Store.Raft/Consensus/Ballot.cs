@@ -14,7 +14,8 @@ sealed class Ballot
 
     public VoteOutcome Outcome(MembershipConfig config)
     {
-        var (granted, rejected) = (0, 0);
+        var granted = 0;
+        var rejected = 0;
         foreach (var (voter, vote) in votes)
         {
             if (!config.Voters.Contains(voter))

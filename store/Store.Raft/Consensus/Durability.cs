@@ -35,8 +35,13 @@ sealed class Durability
     SnapshotMetadata? snapshot;
     long ticks;
 
-    public Durability(HardState hardState, LogIndex lastIndex) =>
-        (this.hardState, written, Stable, Committed) = (hardState, lastIndex, lastIndex, hardState.Commit);
+    public Durability(HardState hardState, LogIndex lastIndex)
+    {
+        this.hardState = hardState;
+        written = lastIndex;
+        Stable = lastIndex;
+        Committed = hardState.Commit;
+    }
 
     /// <summary>The value of <see cref="HardState.Recovering"/> for the next write.</summary>
     public bool Recovering { get; set; }
@@ -95,7 +100,8 @@ sealed class Durability
     {
         Overwritten(new(1));
         this.snapshot = snapshot;
-        (written, awaitedCommit) = (snapshot.Index, LogIndex.Zero);
+        written = snapshot.Index;
+        awaitedCommit = LogIndex.Zero;
     }
 
     /// <summary>Returns the next write request, or <c>null</c> if there is nothing to write.</summary>
@@ -117,7 +123,9 @@ sealed class Durability
             log.Slice(written.Next, log.LastIndex, long.MaxValue / 2),
             snapshot
         );
-        (this.hardState, written, snapshot) = (hardState, log.LastIndex, null);
+        this.hardState = hardState;
+        written = log.LastIndex;
+        snapshot = null;
         pendingWrites.Add(new(submitted, log.LastIndex, hardState.Commit, ticks));
         return request;
     }
@@ -161,7 +169,10 @@ sealed class Durability
 
         var done = 0;
         for (; done < pendingWrites.Count && pendingWrites[done].Sequence <= sequence; done++)
-            (Stable, Committed) = (LogIndex.Max(Stable, pendingWrites[done].Last), pendingWrites[done].Commit);
+        {
+            Stable = LogIndex.Max(Stable, pendingWrites[done].Last);
+            Committed = pendingWrites[done].Commit;
+        }
         pendingWrites.RemoveRange(0, done);
 
         var free = 0;

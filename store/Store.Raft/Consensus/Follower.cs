@@ -91,7 +91,8 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
         // its proposals.
         for (var first = 0; first < entries.Count; )
         {
-            var (next, bytes) = (first, 0L);
+            var next = first;
+            var bytes = 0L;
             while (next < entries.Count && (next == first || bytes + entries[next].Data.Length <= MaxProposeBytes))
                 bytes += entries[next++].Data.Length;
             var part = next - first == entries.Count ? entries : [.. entries.Skip(first).Take(next - first)];
@@ -126,7 +127,8 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
             return;
         if (isLeaderLost || !Node.HasKnownLeader)
         {
-            (isLeaderLost, Node.HasKnownLeader) = (false, true);
+            isLeaderLost = false;
+            Node.HasKnownLeader = true;
             timer = new(Node.RandomElectionTimeout());
         }
         timer.Reset();

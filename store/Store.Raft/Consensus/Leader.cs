@@ -130,7 +130,8 @@ sealed class Leader : Role
     {
         if (!transferTarget.IsNone)
             return ProposeError.TransferInProgress;
-        var (bytes, changes) = (0L, 0);
+        var bytes = 0L;
+        var changes = 0;
         for (var i = 0; i < entries.Count; i++)
         {
             bytes += entries[i].Data.Length;

@@ -101,7 +101,10 @@ public sealed partial class RaftNode
     {
         Invariant.Require(term >= Term);
         if (term > Term)
-            (Term, VotedFor) = (term, NodeId.None);
+        {
+            Term = term;
+            VotedFor = NodeId.None;
+        }
         HasKnownLeader |= !leader.IsNone;
         Become(new Follower(this, leader));
     }

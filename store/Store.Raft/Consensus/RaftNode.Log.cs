@@ -116,7 +116,9 @@ public sealed partial class RaftNode
             return;
         if (role.Kind != RaftRole.Follower)
             BecomeFollower(Term, NodeId.None);
-        (applyingIndex, restore, Config) = (LogIndex.Max(applyingIndex, snapshot.Index), snapshot, snapshot.Config);
+        applyingIndex = LogIndex.Max(applyingIndex, snapshot.Index);
+        restore = snapshot;
+        Config = snapshot.Config;
     }
 
     void AppendToLog(IReadOnlyList<Entry> entries)
@@ -138,7 +140,9 @@ public sealed partial class RaftNode
     {
         Log.Restart(snapshot);
         Disk.Restarted(snapshot);
-        (Commit, applyingIndex, restore) = (snapshot.Index, snapshot.Index, snapshot);
+        Commit = snapshot.Index;
+        applyingIndex = snapshot.Index;
+        restore = snapshot;
         InitialConfig = MembershipConfig.Empty;
         Config = snapshot.Config;
     }

@@ -48,7 +48,8 @@ public sealed partial class RaftNode
 
     void BeginRecovery()
     {
-        (Disk.Recovering, floor) = (true, null);
+        Disk.Recovering = true;
+        floor = null;
         BeginRecoveryRound(Term.Zero, fence: Term.Zero);
     }
 
@@ -85,14 +86,20 @@ public sealed partial class RaftNode
         else if (Term < current.Fence)
             BeginRecoveryRound(Term.Next, current.Fence);
         else
-            (recoveryRound, floor) = (null, end);
+        {
+            recoveryRound = null;
+            floor = end;
+        }
         FinishRecoveryIfCaughtUp();
     }
 
     void FinishRecoveryIfCaughtUp()
     {
         if (floor is { } end && Log.TermAt(Disk.Stable) is { } term && new LogEnd(term, Disk.Stable).Covers(end))
-            (Disk.Recovering, floor) = (false, null);
+        {
+            Disk.Recovering = false;
+            floor = null;
+        }
     }
 
     void OnRecoveryRequest(Message.RecoveryRequest request)

@@ -39,15 +39,18 @@ public sealed partial class RaftNode
         Invariant.Require(
             !options.Id.IsNone && options.ElectionTimeoutTicks > options.HeartbeatTicks && options.HeartbeatTicks > 0
         );
-        (Options, this.random) = (options, random);
+        Options = options;
+        this.random = random;
         Log = new(start.Snapshot, start.Entries);
-        (Term, VotedFor) = (start.HardState.Term, start.HardState.VotedFor);
+        Term = start.HardState.Term;
+        VotedFor = start.HardState.VotedFor;
         Invariant.Require(start.Applied >= start.Snapshot.Index && start.Applied <= Log.LastIndex);
         Invariant.Require(start.HardState.Commit <= Log.LastIndex);
         // The persisted commit index can lag behind the applied index, because it is only written together with other
         // changes.
         Commit = LogIndex.Max(LogIndex.Max(start.HardState.Commit, start.Applied), InferCommitIndex(start.Entries));
-        (AppliedIndex, applyingIndex) = (start.Applied, start.Applied);
+        AppliedIndex = start.Applied;
+        applyingIndex = start.Applied;
         Disk = new(start.HardState, Log.LastIndex);
         InitialConfig = start.Snapshot.Index == LogIndex.Zero ? start.Snapshot.Config : MembershipConfig.Empty;
         Config = start.Config ?? ConfigAt(start);

@@ -33,7 +33,10 @@ sealed class EntryFootprint
         // Do not track an array that is almost entirely used by one entry, because it would evict arrays that are
         // actually shared.
         if (segment.Count < array.Length - array.Length / 16)
-            (shared[next], next) = (array, (next + 1) % shared.Length);
+        {
+            shared[next] = array;
+            next = (next + 1) % shared.Length;
+        }
         return EntryBytes + array.Length;
     }
 }

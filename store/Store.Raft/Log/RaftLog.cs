@@ -75,7 +75,8 @@ sealed class RaftLog
     /// <summary>Returns the lowest index for which <see cref="MemoryAfter"/> does not exceed the limit.</summary>
     public LogIndex StartWithin(long maxMemory)
     {
-        var (low, high) = (StartIndex.Value, MemoryAfter(StartIndex) <= maxMemory ? StartIndex.Value : LastIndex.Value);
+        var low = StartIndex.Value;
+        var high = MemoryAfter(StartIndex) <= maxMemory ? StartIndex.Value : LastIndex.Value;
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
@@ -96,7 +97,8 @@ sealed class RaftLog
     {
         if (through <= StartIndex)
             return StartIndex;
-        var (low, high) = (Math.Max(StartIndex.Value, (through - maxEntries).Value), through.Value - 1);
+        var low = Math.Max(StartIndex.Value, (through - maxEntries).Value);
+        var high = through.Value - 1;
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
@@ -155,7 +157,9 @@ sealed class RaftLog
             entries[Slot(i)] = null!;
         head = Slot(discarded);
         count -= discarded;
-        (StartIndex, StartTerm, sumsAtStart) = (upTo, term, discardedSums);
+        StartIndex = upTo;
+        StartTerm = term;
+        sumsAtStart = discardedSums;
         lastSlice = [];
         if (entries.Length > MinCapacity && count < entries.Length / 4)
             Resize(entries.Length / 2);
@@ -165,8 +169,11 @@ sealed class RaftLog
     public void Restart(SnapshotMetadata snapshot)
     {
         Array.Clear(entries);
-        (head, count, lastSlice) = (0, 0, []);
-        (StartIndex, StartTerm) = (snapshot.Index, snapshot.Term);
+        head = 0;
+        count = 0;
+        lastSlice = [];
+        StartIndex = snapshot.Index;
+        StartTerm = snapshot.Term;
     }
 
     /// <summary>
@@ -221,7 +228,8 @@ sealed class RaftLog
         from = LogIndex.Min(from, LastIndex);
         if (from <= StartIndex)
             return (from, from == StartIndex ? StartTerm : Term.Zero);
-        var (low, high) = (StartIndex.Value, from.Value);
+        var low = StartIndex.Value;
+        var high = from.Value;
         while (low < high)
         {
             var middle = high - ((high - low) / 2);
@@ -238,7 +246,8 @@ sealed class RaftLog
         var limit = BytesThrough(from - 1) + maxBytes;
         if (BytesThrough(through) <= limit)
             return through;
-        var (low, high) = (from.Value, through.Value);
+        var low = from.Value;
+        var high = through.Value;
         while (low < high)
         {
             var middle = high - ((high - low) / 2);
@@ -264,7 +273,9 @@ sealed class RaftLog
         var sums = new Sums[capacity];
         for (var i = 0; i < count; i++)
             (entries[i], sums[i]) = (this.entries[Slot(i)], this.sums[Slot(i)]);
-        (this.entries, this.sums, head) = (entries, sums, 0);
+        this.entries = entries;
+        this.sums = sums;
+        head = 0;
     }
 
     /// <summary>The cumulative sizes of a log prefix.</summary>

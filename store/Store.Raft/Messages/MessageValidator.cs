@@ -55,7 +55,8 @@ public static class MessageValidator
         var error = ValidateLeaderTerm(append) ?? Validate(append.PreviousIndex) ?? Validate(append.Commit);
         if (error is not null)
             return error;
-        var (index, term) = (append.PreviousIndex, append.PreviousTerm);
+        var index = append.PreviousIndex;
+        var term = append.PreviousTerm;
         for (var i = 0; i < append.Entries.Count; i++)
         {
             var entry = append.Entries[i];
@@ -63,7 +64,8 @@ public static class MessageValidator
                 return "the entries are out of order";
             if (!IsReadable(entry.Kind, entry.Data))
                 return $"entry {entry.Index} cannot be decoded";
-            (index, term) = (entry.Index, entry.Term);
+            index = entry.Index;
+            term = entry.Term;
         }
         return term > append.Term ? $"a message from term {append.Term} cannot contain entries from term {term}" : null;
     }

@@ -43,6 +43,7 @@ sealed class Inflights(int maxCount, long maxBytes)
         var ring = new (LogIndex, long)[Math.Min(maxCount, this.ring.Length * 2)];
         for (var i = 0; i < Count; i++)
             ring[i] = this.ring[(head + i) % this.ring.Length];
-        (this.ring, head) = (ring, 0);
+        this.ring = ring;
+        head = 0;
     }
 }

@@ -213,7 +213,11 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
 
     void Become(ProgressState state, LogIndex next)
     {
-        (State, Next, CommitSent, probeSent, IsAppendForced) = (state, next, LogIndex.Zero, false, false);
+        State = state;
+        Next = next;
+        CommitSent = LogIndex.Zero;
+        probeSent = false;
+        IsAppendForced = false;
         inflights.Clear();
         Invariant.Require(Next > Match);
     }

@@ -23,7 +23,10 @@ public static class NodeCalls
         public Task<Reply> ProposeAsync(Command command, RpcCall call)
         {
             if (!call.Credentials.IsAnonymous)
-                (command.Username, command.AuthRevision) = (call.Credentials.User, call.Credentials.Revision);
+            {
+                command.Username = call.Credentials.User;
+                command.AuthRevision = call.Credentials.Revision;
+            }
             call.Trace?.Enter(RequestSteps.WaitingForLeader);
             return node.ProposeAsync(command, call.Trace);
         }

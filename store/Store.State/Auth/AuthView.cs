@@ -75,13 +75,11 @@ public sealed record AuthView(
 
     AuthView(AuthView other)
     {
-        (Enabled, Revision, EnabledSince, Users, Roles) = (
-            other.Enabled,
-            other.Revision,
-            other.EnabledSince,
-            other.Users,
-            other.Roles
-        );
+        Enabled = other.Enabled;
+        Revision = other.Revision;
+        EnabledSince = other.EnabledSince;
+        Users = other.Users;
+        Roles = other.Roles;
         Tenants = other.Tenants;
         permissionCache = new(StringComparer.Ordinal);
     }

@@ -90,7 +90,8 @@ sealed class KeyRanges
     /// <param name="to">The end of the range that contains the key, or <c>null</c> if that range is unbounded.</param>
     bool Contains(ReadOnlySpan<byte> key, out byte[]? to)
     {
-        var (low, high) = (0, ranges.Length);
+        var low = 0;
+        var high = ranges.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -15,7 +15,8 @@ static class AuthRestore
 {
     public static AuthView Read(Func<string, IEnumerable<BackendPair>> read)
     {
-        var (enabled, revision) = (false, AuthView.Initial.Revision);
+        var enabled = false;
+        var revision = AuthView.Initial.Revision;
         foreach (var (key, value) in read(BackendKeys.Auth))
         {
             // Reject a malformed value. Treating it as false would restore the cluster with authentication disabled.

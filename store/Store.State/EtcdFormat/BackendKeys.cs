@@ -77,7 +77,8 @@ static class BackendKeys
         var tombstone = key.Length == RevisionBytes + 1 && key[RevisionBytes] == TombstoneMark;
         if ((key.Length != RevisionBytes && !tombstone) || key[8] != (byte)'_')
             return null;
-        var (main, sub) = (BinaryPrimitives.ReadInt64BigEndian(key), BinaryPrimitives.ReadInt64BigEndian(key[9..]));
+        var main = BinaryPrimitives.ReadInt64BigEndian(key);
+        var sub = BinaryPrimitives.ReadInt64BigEndian(key[9..]);
         return main is >= 0 and <= Mvcc.Revision.MaxValue && sub is >= 0 and <= int.MaxValue
             ? (new(new(main), (int)sub), tombstone)
             : null;

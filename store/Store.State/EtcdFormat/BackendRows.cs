@@ -46,7 +46,8 @@ public static class BackendRows
     /// <returns>The compacted revision (-1 if there is none) and the incarnations row, if present.</returns>
     internal static (long Compacted, byte[]? Incarnations) Meta(IEnumerable<BackendPair> meta)
     {
-        var (compacted, incarnations) = (StateMetadata.New.Compacted, default(byte[]));
+        var compacted = StateMetadata.New.Compacted;
+        var incarnations = default(byte[]);
         foreach (var pair in meta)
         {
             var key = pair.Key.Span;
@@ -126,7 +127,9 @@ public static class BackendRows
     {
         const uint TtlTag = 2 << 3,
             RemainingTag = 3 << 3;
-        var (ttl, remaining, tenant) = (0L, 0L, 0u);
+        var ttl = 0L;
+        var remaining = 0L;
+        var tenant = 0u;
         try
         {
             using var input = new CodedInputStream(pair.Value.ToArray());

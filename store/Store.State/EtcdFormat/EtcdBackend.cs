@@ -145,7 +145,8 @@ public static class EtcdBackend
     static IEnumerable<BackendPair> Meta(PinnedView view, Revision after)
     {
         var highest = new Revision(view.View.CompactionPoints.Highest);
-        var (compacted, wasCompacted) = (BackendKeys.Revision(new(highest, 0)), highest > Revision.None);
+        var compacted = BackendKeys.Revision(new(highest, 0));
+        var wasCompacted = highest > Revision.None;
         yield return new(BackendKeys.ConfState.ToArray(), ConfState(view.View.Cluster));
         yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.GetBytes(view.View.Applied.Value));
         if (wasCompacted)

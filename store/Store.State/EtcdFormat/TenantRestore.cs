@@ -129,7 +129,8 @@ sealed class TenantRestore
     /// <summary>Returns the tenant with the operation that it had at the restored revision.</summary>
     Tenant Rewind(Tenant tenant)
     {
-        var (latest, completed) = (tenant.Record.Operation, tenant.Record.CompletedOperations);
+        var latest = tenant.Record.Operation;
+        var completed = tenant.Record.CompletedOperations;
         var earlier = completed.FirstOrDefault(operation => Spans(operation.StartRevision, operation.EndRevision));
         var operation =
             earlier is not null ? Interrupt(tenant, earlier.StartRevision)
@@ -143,7 +144,8 @@ sealed class TenantRestore
             : null;
         return tenant.With(record =>
         {
-            (record.Operation, record.Since) = (operation, Auth.Revision);
+            record.Operation = operation;
+            record.Since = Auth.Revision;
             record.CompletedOperations.Clear();
             record.CompletedOperations.Add(completed.Where(operation => HasEnded(operation.EndRevision)));
         });

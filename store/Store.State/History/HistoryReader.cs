@@ -106,7 +106,8 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             {
                 if (ToChange(page[i], before[i], after[i], keysOnly) is { } change)
                     yield return change;
-                (before[i], after[i]) = (null, null);
+                before[i] = null;
+                after[i] = null;
             }
         }
     }
@@ -168,7 +169,8 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     public IEnumerable<Change> Changes(ChangeQuery query, out int count, out bool more)
     {
         var found = RecentChangeFinder.Find(Reader, query, Scope);
-        (count, more) = (found.Changes.Count, found.More);
+        count = found.Changes.Count;
+        more = found.More;
         return Read(found.Changes, query.KeysOnly);
     }
 

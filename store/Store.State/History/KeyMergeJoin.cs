@@ -29,7 +29,8 @@ public static class KeyMergeJoin
     {
         await using var old = older.GetAsyncEnumerator();
         await using var current = newer.GetAsyncEnumerator();
-        var (before, after) = (await NextAsync(old), await NextAsync(current));
+        var before = await NextAsync(old);
+        var after = await NextAsync(current);
         while (before is not null || after is not null)
         {
             var order =

@@ -105,7 +105,8 @@ public sealed record KubernetesKey(string Prefix, KubernetesResource Resource, s
         var depth = hasGroup || parts[0] == "services" ? 2 : 1;
         if (parts.Length - depth is not (1 or 2))
             return null;
-        var (directory, isNamespaced) = (string.Join('/', parts[..depth]), parts.Length - depth == 2);
+        var directory = string.Join('/', parts[..depth]);
+        var isNamespaced = parts.Length - depth == 2;
         var resource = KubernetesResource.BuiltIn.GetValueOrDefault(directory)
             ?? new(hasGroup ? parts[0] : null, parts[depth - 1], directory, isNamespaced);
         return resource.IsNamespaced == isNamespaced

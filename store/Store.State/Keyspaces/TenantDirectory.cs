@@ -100,7 +100,8 @@ public sealed record TenantDirectory
     /// <summary>Returns the number of tenants whose prefix sorts at or before the key.</summary>
     int CountUpTo(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (0, All.Length);
+        var low = 0;
+        var high = All.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;

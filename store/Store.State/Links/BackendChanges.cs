@@ -25,7 +25,8 @@ public static class BackendChanges
     {
         var leases = read(BackendKeys.Lease).Select(pair => ChangeReader.Of(BackendRows.Lease(pair))).ToList();
         yield return new() { Auth = auth, Leases = { leases } };
-        var (changes, latest) = (new ChangeCodec(), Math.Max(after, Revision.Initial.Value));
+        var changes = new ChangeCodec();
+        var latest = Math.Max(after, Revision.Initial.Value);
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
         {
             if (id.Main.Value > latest && changes.Bytes >= BatchBytes)
@@ -51,7 +52,8 @@ public static class BackendChanges
     /// <summary>Returns a backend's users, roles and tenants.</summary>
     public static AuthState AuthOf(Func<string, IEnumerable<BackendPair>> read)
     {
-        var (state, bucket) = (AuthStates.Of(AuthRestore.Read(read)), new TenantBucket(read(BackendKeys.Tenants)));
+        var state = AuthStates.Of(AuthRestore.Read(read));
+        var bucket = new TenantBucket(read(BackendKeys.Tenants));
         state.Catalog = bucket.Catalog;
         state.Tenants.Add(bucket.Tenants);
         return state;

@@ -53,7 +53,8 @@ public sealed class ChangeCodec
     /// <summary>Returns the encoded changes and starts over.</summary>
     public ByteString Take()
     {
-        (var full, buffer) = (buffer, new());
+        var full = buffer;
+        buffer = new();
         return UnsafeByteOperations.UnsafeWrap(full.WrittenMemory);
     }
 

@@ -88,14 +88,16 @@ public sealed class ChangeReader
         var batch = response.Batch = ReadChanges(request.AfterRevision, maxBytes, out var usesLeases);
         var isCurrent = batch.Revision == View.Revision.Value;
         // A lease that comes and goes between two lists leaves the digest as it was, but must be removed at the target.
-        (response.AuthRevision, response.LeaseDigest) = (View.Auth.Revision, usesLeases ? 0 : request.LeaseDigest);
+        response.AuthRevision = View.Auth.Revision;
+        response.LeaseDigest = usesLeases ? 0 : request.LeaseDigest;
         if (request.AuthRevision != View.Auth.Revision)
             batch.Auth = Auth();
         if (request.WithMetadata && isCurrent && response.LeaseDigest != View.LeaseDigest)
         {
             var leases = pinned.Leases.Where(lease => tenant is null || lease.Tenant == tenant.Id).Select(ForTarget);
             batch.Leases.Add([.. leases.ExceptBy(batch.Leases.Select(lease => lease.Id), lease => lease.Id)]);
-            (batch.HasAllLeases, response.LeaseDigest) = (true, View.LeaseDigest);
+            batch.HasAllLeases = true;
+            response.LeaseDigest = View.LeaseDigest;
         }
         // The end of a tenant's restore changes its definition and its compaction point together.
         if (tenant is null && (request.WithMetadata || batch.Auth is not null))
@@ -139,8 +141,11 @@ public sealed class ChangeReader
 
     ChangeBatch ReadChanges(long after, int maxBytes, out bool usesLeases)
     {
-        var (changes, leases, bytes) = (new ChangeCodec(), new HashSet<long>(), 0L);
-        var (reached, last) = (View.Revision.Value, after);
+        var changes = new ChangeCodec();
+        var leases = new HashSet<long>();
+        var bytes = 0L;
+        var reached = View.Revision.Value;
+        var last = after;
         foreach (var (id, row) in pinned.Rows(new(after)))
         {
             if (bytes >= maxBytes && id.Main.Value > last)
@@ -148,7 +153,8 @@ public sealed class ChangeReader
                 reached = last;
                 break;
             }
-            (bytes, last) = (bytes + row.Length, id.Main.Value);
+            bytes = bytes + row.Length;
+            last = id.Main.Value;
             var fields = Row.Fields(row.Span);
             if (tenant is not null && !tenant.Keys.Contains(fields.Key))
                 continue;

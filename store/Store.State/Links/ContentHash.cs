@@ -38,7 +38,8 @@ public static class ContentHash
     /// <param name="onPage">Called between pages of rows. It may wait, or throw to cancel.</param>
     public static ContentDigest Of(PinnedView view, Tenant? tenant, long revision, long after, Action onPage)
     {
-        var (keys, visible) = (tenant?.Keys ?? KeySpan.All, new VisibleRows(revision, after, []));
+        var keys = tenant?.Keys ?? KeySpan.All;
+        var visible = new VisibleRows(revision, after, []);
         IndexReader.WalkChanged(view.Reader.Root, keys.Range, after, ref visible);
         visible.Ids.Sort();
         var digest = new ContentDigest { Keys = IndexReader.Count(view.Reader.Root, keys.Range, revision) };

@@ -65,7 +65,8 @@ sealed class FenceRunner(
         auth.SaveTenant(
             tenant.With(record =>
             {
-                (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, "the move was canceled");
+                record.Operation.EndRevision = store.Revision;
+                record.Operation.Failure = "the move was canceled";
                 record.Since = auth.View.Revision + 1;
             })
         );

@@ -107,7 +107,8 @@ public sealed class LinkPlanner(StateView view, SourceInfo source, long quotaByt
 
     LinkPlan PlanMove(LinkState link)
     {
-        var (known, found) = (link.Link.Identity ?? new(), Lineage.IdentityOf(source));
+        var known = link.Link.Identity ?? new();
+        var found = Lineage.IdentityOf(source);
         if (known.Origin != found.Origin || known.Tenant != found.Tenant)
             return ProblemOf(
                 ProblemReason.OtherIdentity,

@@ -18,13 +18,15 @@ public static class LostWrites
         var floor = view.View.HistoryFloors.Highest;
         var empty = new LostWritesResponse { CommonRevision = common, IncompleteUntil = floor > common ? floor : 0 };
         var times = new RevisionTimeCache(view.RevisionTimes, view.View.HistoryFloors.Lowest, nowMs: 0);
-        var (page, bytes) = (empty.Clone(), 0);
+        var page = empty.Clone();
+        var bytes = 0;
         foreach (var (id, row) in view.Rows(new(common)))
         {
             if (bytes >= PageBytes)
             {
                 yield return page;
-                (page, bytes) = (empty.Clone(), 0);
+                page = empty.Clone();
+                bytes = 0;
             }
             page.Writes.Add(new LostWrite(Of(row, view.View.Auth.Tenants)) { TimeMs = times.TimeOf(id.Main) });
             bytes += row.Length;

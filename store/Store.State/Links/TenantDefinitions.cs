@@ -66,7 +66,10 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
         var updated = tenant.With(record =>
         {
             if (isMirror)
-                (record.Limits, record.Owner) = (source.Limits, source.Owner);
+            {
+                record.Limits = source.Limits;
+                record.Owner = source.Owner;
+            }
             if (isMirror || record.Endpoint is not { ServerNames.Count: > 0 })
                 record.Endpoint = source.Endpoint;
         });

@@ -104,7 +104,8 @@ sealed class Compactor(RowStorage storage, MvccStore store)
     RowId? Walk(int maxRows, long upTo)
     {
         var end = new RowId(new(upTo + 1), 0);
-        var (seen, bytes) = (0, 0L);
+        var seen = 0;
+        var bytes = 0L;
         foreach (
             var (key, value) in storage.Engine.Scan(
                 Table.Revisions,

@@ -171,8 +171,12 @@ sealed class TailBatch
     readonly TailChange[] changes;
     RevisionEvents?[]? events;
 
-    TailBatch(TailChange[] changes) =>
-        (this.changes, First, Last) = (changes, changes[0].Id.Main.Value, changes[^1].Id.Main.Value);
+    TailBatch(TailChange[] changes)
+    {
+        this.changes = changes;
+        First = changes[0].Id.Main.Value;
+        Last = changes[^1].Id.Main.Value;
+    }
 
     public long First { get; }
 
@@ -186,7 +190,8 @@ sealed class TailBatch
     /// </summary>
     public static TailBatch FromPrefix(ReadOnlySpan<TailChange> changes)
     {
-        var (count, bytes) = (0, 0L);
+        var count = 0;
+        var bytes = 0L;
         while (count < changes.Length && count < MaxChanges && bytes < MaxBytes)
         {
             bytes += changes[count].Row.Length + changes[count].Previous.Length;

@@ -30,14 +30,16 @@ static class HashReader
         if (revision <= 0)
             revision = reader.Current;
         // These are the rows at or below the compacted revision that the hash includes, in ascending order.
-        var (kept, nextKept) = (RetainedRows(reader, revision, compacting), 0);
+        var kept = RetainedRows(reader, revision, compacting);
+        var nextKept = 0;
         var crc = Crc32C.Add(Crc32C.Start, "key"u8);
         var end = Row.EngineKey(new(new(revision + 1), 0));
         foreach (var (key, row) in rowsBefore(end))
         {
             if (isCanceled?.Invoke() == true)
                 throw new OperationCanceledException();
-            var (id, value) = (Row.ReadKey(key), Row.Checked(row));
+            var id = Row.ReadKey(key);
+            var value = Row.Checked(row);
             if (id.Main.Value <= reader.Compacted.Highest)
             {
                 if (nextKept == kept.Count || kept[nextKept] != id)

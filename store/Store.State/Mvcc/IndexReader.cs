@@ -180,7 +180,8 @@ static class IndexReader
         {
             for (var slot = start; slot >= from && slot <= to; slot += step)
             {
-                var (first, last) = (isFirst && slot == from, isLast && slot == to);
+                var first = isFirst && slot == from;
+                var last = isLast && slot == to;
                 if (!Walk(inner.Children[slot], range, revision, unchangedMax, descending, first, last, ref visitor))
                     return false;
             }

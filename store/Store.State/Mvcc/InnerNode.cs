@@ -73,7 +73,8 @@ sealed class InnerNode(long cycle) : IndexNode(cycle)
     /// <summary>Merges the child at <paramref name="slot"/> with its right sibling.</summary>
     public void Merge(int slot)
     {
-        var (left, right) = (Children[slot].Editable(Cycle), Children[slot + 1]);
+        var left = Children[slot].Editable(Cycle);
+        var right = Children[slot + 1];
         if (left is InnerNode inner)
             inner.Append(SeparatorAt(slot + 1), (InnerNode)right);
         else

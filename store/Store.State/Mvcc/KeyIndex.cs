@@ -161,7 +161,10 @@ sealed class KeyIndex
             var at = slot == leaf.Count ? leaf.Count - 1 : leaf.Count / 2;
             right = leaf.SplitAt(at, earlySlabs);
             if (slot > at || (found && slot == at))
-                (target, slot) = ((LeafNode)right, slot - at);
+            {
+                target = (LeafNode)right;
+                slot = slot - at;
+            }
         }
         if (!target.HasRecentCapacity)
             target.Repack(earlySlabs);
@@ -182,7 +185,8 @@ sealed class KeyIndex
     {
         right = null;
         var slot = inner.ChildSlot(key);
-        var (liveBefore, entriesBefore) = (inner.Children[slot].Live, inner.Children[slot].Entries);
+        var liveBefore = inner.Children[slot].Live;
+        var entriesBefore = inner.Children[slot].Entries;
         var child = Set(inner.Children[slot], key, change, older, out var split);
         inner.Children[slot] = child;
         inner.Live += child.Live + (split?.Live ?? 0) - liveBefore;
@@ -231,7 +235,8 @@ sealed class KeyIndex
             slot--;
         if (slot < 0)
             return;
-        var (left, right) = (inner.Children[slot], inner.Children[slot + 1]);
+        var left = inner.Children[slot];
+        var right = inner.Children[slot + 1];
         if (left.Count + right.Count <= left.MaxSlots * 3 / 4 && left.Bytes + right.Bytes <= IndexNode.MaxBytes)
             inner.Merge(slot);
     }

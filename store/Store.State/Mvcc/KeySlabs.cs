@@ -25,7 +25,10 @@ sealed class KeySlabs
         if (length > IndexNode.MaxBytes)
             return GC.AllocateUninitializedArray<byte>(length);
         if (current.Length - used < length)
-            (current, used) = (GC.AllocateUninitializedArray<byte>(Math.Max(length, SlabBytes)), 0);
+        {
+            current = GC.AllocateUninitializedArray<byte>(Math.Max(length, SlabBytes));
+            used = 0;
+        }
         used += length;
         return new(current, used - length, length);
     }

@@ -148,7 +148,8 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
     /// <summary>Moves the keys from <paramref name="slot"/> onward to a new leaf.</summary>
     public LeafNode SplitAt(int slot, KeySlabs slabs)
     {
-        var (keys, olderLeft) = (Keys, olderSlots.CountBelow(slot));
+        var keys = Keys;
+        var olderLeft = olderSlots.CountBelow(slot);
         var right = new LeafNode(Cycle)
         {
             packed = keys.Slice(slot, Count, slabs),
@@ -174,7 +175,9 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
 
     public override void Recount()
     {
-        (Live, Entries, MaxMod) = (0, Count, 0);
+        Live = 0;
+        Entries = Count;
+        MaxMod = 0;
         for (var slot = 0; slot < Count; slot++)
         {
             var entry = At(slot);
@@ -204,13 +207,19 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
     /// </summary>
     PackedKeys Recent => recentSlots.IsEmpty ? PackedKeys.Pack([], packed.Prefix) : recent;
 
-    void ResetTo(PackedKeys keys) =>
-        (packed, recent, recentSlots, insertedSlots) = (keys, PackedKeys.Empty, default, default);
+    void ResetTo(PackedKeys keys)
+    {
+        packed = keys;
+        recent = PackedKeys.Empty;
+        recentSlots = default;
+        insertedSlots = default;
+    }
 
     PackedKeys Pack(KeySlabs? slabs)
     {
         var runs = new Runs();
-        var (count, next) = (0, 0);
+        var count = 0;
+        var next = 0;
         for (var n = 0; n < recent.Count; n++)
         {
             var slot = recentSlots.SlotOf(n);

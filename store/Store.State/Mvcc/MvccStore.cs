@@ -126,7 +126,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <param name="previous">The live entry that the change replaces.</param>
     public void Replicate(KeyValueFields fields, bool isDelete, out KeyEntry? previous)
     {
-        var (id, old) = (NextId(), index.Find(fields.Key));
+        var id = NextId();
+        var old = index.Find(fields.Key);
         previous = old is { Tombstone: false } ? old : null;
         if (isDelete)
             Delete(fields.Key, previous);
@@ -139,7 +140,10 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     {
         Raft.Invariant.Require(Changes == 0);
         if (revision > Revision)
-            (Revision, hasGap) = (revision, true);
+        {
+            Revision = revision;
+            hasGap = true;
+        }
     }
 
     /// <summary>Gives the next change a later sub revision, because compaction has removed the earlier ones.</summary>
@@ -152,7 +156,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>Reserves sub revisions of the current command for slices, and returns the first.</summary>
     public int Reserve(int count)
     {
-        (hasGap, Changes) = (true, Changes + count);
+        hasGap = true;
+        Changes = Changes + count;
         return Changes - count;
     }
 
@@ -166,7 +171,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>Ends the slice and returns the next unused sub revision.</summary>
     public int EndSlice()
     {
-        (var ended, slice) = (slice!, null);
+        var ended = slice!;
+        slice = null;
         slicedHistory.Add(ended.Next.Main.Value, ended.SupersededBytes);
         return ended.Next.Sub;
     }
@@ -215,7 +221,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <summary>Performs logical compaction, which takes effect immediately and identically on all members.</summary>
     public void RaisePoints(RevisionMap target)
     {
-        var (before, after) = (Points, Points.Max(target));
+        var before = Points;
+        var after = Points.Max(target);
         if (after == before)
             return;
         // The empty key never belongs to a tenant.
@@ -279,7 +286,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <param name="attachKey">Receives the lease ID and the key of each live key that has a lease.</param>
     public void Restore(in StateMetadata state, long deletedUpTo, ulong generation, Action<long, byte[]> attachKey)
     {
-        (Revision, Space) = (state.Revision, state.Space);
+        Revision = state.Revision;
+        Space = state.Space;
         slicedHistory.Restore(storage.Engine);
         Points = RevisionMap.Load(storage.Engine, MetaKeys.CompactionPoints, state.Compacted);
         Floors = RevisionMap.Load(storage.Engine, MetaKeys.HistoryFloors, state.Compacted);
@@ -292,7 +300,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         }
         foreach (var (key, value) in storage.Engine.Scan(Table.Revisions, from, to: null))
         {
-            var (id, row) = (Row.ReadKey(key), Row.Checked(value));
+            var id = Row.ReadKey(key);
+            var row = Row.Checked(value);
             if (id.Main.Value > Revision)
             {
                 DeleteIncompleteRows();
@@ -303,7 +312,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         }
         var restored = new RestoredKeys(attachKey, Floors.Lowest, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
-        (ResidentBytes, HistoryBytes) = (restored.ResidentBytes, restored.HistoryBytes);
+        ResidentBytes = restored.ResidentBytes;
+        HistoryBytes = restored.HistoryBytes;
         foreach (var key in restored.Compacted)
             Trim(key, Floors.Lowest);
     }

@@ -47,7 +47,8 @@ readonly struct OlderRows(byte[]? memory, int start, int count)
 
     public OlderRows With(OlderRow next)
     {
-        var (array, used) = (OwnArray, Bytes.Length);
+        var array = OwnArray;
+        var used = Bytes.Length;
         if (array is null || array.Length == used)
         {
             array = new byte[count < MaxInline ? used + OlderRow.Bytes : used * 2];

@@ -171,7 +171,8 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
     /// <param name="slabs">The allocator to use, or <c>null</c> to allocate a dedicated array.</param>
     public static PackedKeys Pack(ReadOnlySpan<KeyRun> runs, ReadOnlySpan<byte> prefix, KeySlabs? slabs = null)
     {
-        var (count, size) = (0, HeaderBytes + prefix.Length);
+        var count = 0;
+        var size = HeaderBytes + prefix.Length;
         foreach (var (keys, from, to) in runs)
         {
             count += to - from;
@@ -215,7 +216,8 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
     {
         if (prefixBytes == PrefixBytes)
         {
-            var (first, end) = (OffsetOf(from), OffsetOf(from + offsets.Length));
+            var first = OffsetOf(from);
+            var end = OffsetOf(from + offsets.Length);
             var old = Offsets[from..];
             for (var i = 0; i < offsets.Length; i++)
                 offsets[i] = old[i] - first + at;
@@ -258,8 +260,10 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
     /// </summary>
     PackedKeys Splice(int slot, int removed, int addedBytes, out Span<byte> record)
     {
-        var (count, added) = (Count, addedBytes < 0 ? 0 : 1);
-        var (from, to) = (OffsetOf(slot), OffsetOf(slot + removed));
+        var count = Count;
+        var added = addedBytes < 0 ? 0 : 1;
+        var from = OffsetOf(slot);
+        var to = OffsetOf(slot + removed);
         var shift = (added - removed) * OffsetBytes;
         var grown = Math.Max(addedBytes, 0) - (to - from);
         var spliced = new byte[length + shift + grown];

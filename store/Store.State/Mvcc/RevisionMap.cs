@@ -19,7 +19,9 @@ public sealed class RevisionMap
 
     RevisionMap(Segment[] segments)
     {
-        (this.segments, Lowest, Highest) = (segments, long.MaxValue, long.MinValue);
+        this.segments = segments;
+        Lowest = long.MaxValue;
+        Highest = long.MinValue;
         foreach (var segment in segments)
             (Lowest, Highest) = (Math.Min(Lowest, segment.Revision), Math.Max(Highest, segment.Revision));
     }
@@ -104,10 +106,14 @@ public sealed class RevisionMap
 
     RevisionMap Combine(RevisionMap other, Func<long, long, long> combine)
     {
-        var (combined, left, right, isSame) = (new List<Segment>(segments.Length + 2), 0L, 0L, true);
+        var combined = new List<Segment>(segments.Length + 2);
+        var left = 0L;
+        var right = 0L;
+        var isSame = true;
         foreach (var (from, own, others) in Align(other))
         {
-            (left, right) = (own ?? left, others ?? right);
+            left = own ?? left;
+            right = others ?? right;
             var revision = combine(left, right);
             isSame &= revision == left;
             Append(combined, new(from, revision));
@@ -118,7 +124,8 @@ public sealed class RevisionMap
     /// <summary>Returns the segment boundaries of both maps in order, with the revision that starts at each.</summary>
     IEnumerable<(ByteString From, long? Own, long? Others)> Align(RevisionMap other)
     {
-        var (left, right) = (segments, other.segments);
+        var left = segments;
+        var right = other.segments;
         for (int i = 0, j = 0; i < left.Length || j < right.Length; )
         {
             var order =
@@ -141,7 +148,8 @@ public sealed class RevisionMap
     (long Lowest, long Highest) Bounds(KeyRange range)
     {
         var first = IndexOf(range.From);
-        var (lowest, highest) = (segments[first].Revision, segments[first].Revision);
+        var lowest = segments[first].Revision;
+        var highest = segments[first].Revision;
         for (var i = first + 1; i < segments.Length && range.Contains(segments[i].From.Span); i++)
             (lowest, highest) = (Math.Min(lowest, segments[i].Revision), Math.Max(highest, segments[i].Revision));
         return (lowest, highest);
@@ -149,7 +157,8 @@ public sealed class RevisionMap
 
     int IndexOf(ReadOnlySpan<byte> key)
     {
-        var (low, high) = (1, segments.Length);
+        var low = 1;
+        var high = segments.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -78,7 +78,8 @@ static class SavedIndex
             || Number(header, 0) != Tag(generation)
         )
             return null;
-        var (revision, count) = (Number(header, 8), Number(header, 16));
+        var revision = Number(header, 8);
+        var count = Number(header, 16);
         if (revision < usable.From || revision > usable.To)
             return null;
         var leaves = new List<IndexNode>((int)count);

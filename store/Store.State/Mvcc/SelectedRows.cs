@@ -83,7 +83,8 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
 
     readonly bool MatchesFilters(in Candidate candidate)
     {
-        var (mod, create) = (candidate.Found.Id.Main.Value, candidate.Create);
+        var mod = candidate.Found.Id.Main.Value;
+        var create = candidate.Create;
         return (request.MaxModRevision == 0 || mod <= request.MaxModRevision)
             && (request.MinModRevision == 0 || mod >= request.MinModRevision)
             && (request.MaxCreateRevision == 0 || create <= request.MaxCreateRevision)

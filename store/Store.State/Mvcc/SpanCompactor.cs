@@ -53,7 +53,10 @@ sealed class SpanCompactor(MvccStore store)
         while (queue.Count > 0 && batch.Operations.Count + visited / SkippedKeysPerRow < maxRows)
             visited += 1 + StepSpan(maxRows, batch);
         if (queue.Count == 0)
-            (finished, running) = (running, null);
+        {
+            finished = running;
+            running = null;
+        }
         return visited;
     }
 

@@ -62,7 +62,8 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
 
     static TrimHistory? Largest(StateView view, bool compactsShared, bool compactsTenants)
     {
-        var (largest, most) = (default(TrimHistory), 0L);
+        var largest = default(TrimHistory);
+        var most = 0L;
         foreach (var (id, usage) in view.Usage)
         {
             // A running restore holds the history that it reads.
@@ -73,15 +74,13 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
             if (usage.History.BytesUpTo(upTo) is var bytes && bytes <= most)
                 continue;
             var revision = Math.Min(upTo, usage.History.RevisionToFree((bytes + 1) / 2));
-            (largest, most) = (
-                new()
-                {
-                    Keyspace = id,
-                    Revision = revision,
-                    Compact = compacts,
-                },
-                bytes
-            );
+            largest = new()
+            {
+                Keyspace = id,
+                Revision = revision,
+                Compact = compacts,
+            };
+            most = bytes;
         }
         return largest;
     }

@@ -25,7 +25,8 @@ sealed class TenantQuota(MvccStore store, AuthTable auth, UsageTable usage)
             worstCase += RequestValidation.QuotaCost(put);
         if (Admit(tenant, worstCase, addsKeys: true) == StoreError.None)
             return StoreError.None;
-        var (growth, addsKeys) = (0L, false);
+        var growth = 0L;
+        var addsKeys = false;
         foreach (var put in puts)
         {
             var old = store.Find(put.Key.Span);

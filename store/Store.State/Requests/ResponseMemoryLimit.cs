@@ -30,8 +30,13 @@ sealed class ResponseMemoryLimit(long maxCost)
     public bool IsCorrupt { get; private set; }
 
     /// <summary>Resets the limit for the next command.</summary>
-    public void Reset(bool isAwaited) =>
-        (IsAwaited, Remaining, IsExceeded, IsCorrupt) = (isAwaited, maxCost, false, false);
+    public void Reset(bool isAwaited)
+    {
+        IsAwaited = isAwaited;
+        Remaining = maxCost;
+        IsExceeded = false;
+        IsCorrupt = false;
+    }
 
     /// <summary>Returns the usage of the current command, whose response is completed by a later entry.</summary>
     public Usage Suspend() => new(Remaining, IsExceeded, IsCorrupt);

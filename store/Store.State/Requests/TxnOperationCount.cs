@@ -74,7 +74,8 @@ public ref struct TxnOperationCount
             Message = 2,
             Group = 3,
             Fixed32 = 5;
-        (field, fieldEnd) = (0, 0);
+        field = 0;
+        fieldEnd = 0;
         if (--remaining < 0 || !TryReadNumber(out var tag))
             return false;
         ulong length = 0;
@@ -86,7 +87,8 @@ public ref struct TxnOperationCount
                 length = 8;
                 break;
             case Message when TryReadNumber(out var bytes):
-                (field, length) = (tag >> 3, bytes);
+                field = tag >> 3;
+                length = bytes;
                 break;
             case Fixed32:
                 length = 4;

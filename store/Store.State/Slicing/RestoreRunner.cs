@@ -30,7 +30,8 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
     /// </summary>
     public StoreError Start(SlicedCommand sliced)
     {
-        var (command, restore) = (sliced.Command, sliced.Command.Restore);
+        var command = sliced.Command;
+        var restore = sliced.Command.Restore;
         var mayReadRetained =
             Authorization.Check(
                 auth.View,
@@ -65,7 +66,8 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
         var changes = sliced.Totals.Recreated + sliced.Totals.Changed + sliced.Totals.Deleted;
         if (error != StoreError.None || sliced.Remaining.Count > 0 || changes == 0)
             return error;
-        (sliced.Revision, sliced.SupersededBytes) = (store.Revision + 1, store.Space.SupersededBytes);
+        sliced.Revision = store.Revision + 1;
+        sliced.SupersededBytes = store.Space.SupersededBytes;
         sliced.Remaining.Add(
             new SlicedRange
             {
@@ -115,7 +117,8 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
     /// <summary>Plans the keys of one slice and removes them from the remaining range.</summary>
     RestorePlan NextSlice(SlicedCommand sliced, RestoreTotals totals, out List<RestoredKey> keys)
     {
-        var (range, limit) = (sliced.Remaining[0], sliced.Command.SliceKeys);
+        var range = sliced.Remaining[0];
+        var limit = sliced.Command.SliceKeys;
         var plan = new RestorePlan(store.Reader, new(sliced.Command.Restore) { Key = range.Key }) { Totals = totals };
         keys = [];
         while (plan.Next(limit == 0 ? int.MaxValue : (int)Math.Min(limit, PageKeys)) is { } page)

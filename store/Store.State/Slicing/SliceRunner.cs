@@ -202,7 +202,8 @@ sealed class SliceRunner(
         var range = sliced.Remaining[0];
         var receiver = pending?.Deletions?.Receivers[^sliced.Remaining.Count];
         var maxKeys = (int)Math.Min(sliced.Command.SliceKeys, ushort.MaxValue);
-        var (deleted, bytes) = (0, 0L);
+        var deleted = 0;
+        var bytes = 0L;
         store.BeginSlice(new(new(sliced.Revision), range.NextSub), sliced.SupersededBytes);
         foreach (var entry in NextKeys(range, sliced.Revision, maxKeys + 1))
         {
@@ -213,7 +214,8 @@ sealed class SliceRunner(
             }
             writer.Delete(entry, receiver);
             // Values count even if they are not read, because all members must end the slice at the same key.
-            (deleted, bytes) = (deleted + 1, bytes + entry.KeyBytes + entry.Change.ValueBytes / 4);
+            deleted = deleted + 1;
+            bytes = bytes + entry.KeyBytes + entry.Change.ValueBytes / 4;
         }
         store.EndSlice();
         sliced.Remaining.RemoveAt(0);

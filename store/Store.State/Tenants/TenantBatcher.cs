@@ -35,7 +35,9 @@ public sealed class TenantBatcher(int maxRequestBytes)
     public TenantBatch? Flush()
     {
         var full = changes > 0 ? batch : null;
-        (batch, changes, bytes) = (new(), 0, 0);
+        batch = new();
+        changes = 0;
+        bytes = 0;
         return full;
     }
 
@@ -44,7 +46,8 @@ public sealed class TenantBatcher(int maxRequestBytes)
         size += FieldHeaderBytes;
         var full = changes == MaxChanges || bytes + size > Math.Min(MaxBytes, maxRequestBytes) ? Flush() : null;
         add(batch);
-        (changes, bytes) = (changes + 1, bytes + size);
+        changes = changes + 1;
+        bytes = bytes + size;
         return full;
     }
 }

@@ -136,7 +136,8 @@ sealed class TenantOperationRunner(
         auth.SaveTenant(
             tenant.With(record =>
             {
-                (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, end.Failure);
+                record.Operation.EndRevision = store.Revision;
+                record.Operation.Failure = end.Failure;
                 record.Operation.ChangedKeys = usage[tenant.Id].OperationChanges;
                 record.Since = auth.View.Revision + 1;
                 AddCompletedOperation(record);
@@ -147,7 +148,8 @@ sealed class TenantOperationRunner(
 
     static void AddCompletedOperation(TenantRecord record)
     {
-        var (start, end) = (record.Operation.StartRevision, record.Operation.EndRevision);
+        var start = record.Operation.StartRevision;
+        var end = record.Operation.EndRevision;
         if (end > start + 1)
             record.CompletedOperations.Add(new CompletedOperation { StartRevision = start, EndRevision = end });
         if (record.CompletedOperations.Count <= MaxCompletedOperations)

@@ -41,7 +41,8 @@ public sealed class TenantRestorePlanner(Tenant tenant, KeyspaceUsage usage, IRe
     {
         var reader = view.RetainedReader;
         var scanner = new ChangedKeyScanner(reader, keys.From.Memory, keys.RangeEnd.Memory, revision, reader.Current);
-        var (page, bytes) = (new List<KeyVersions>(), 0L);
+        var page = new List<KeyVersions>();
+        var bytes = 0L;
         foreach (var key in scanner.Next(PageKeys).TakeWhile(_ => bytes < PageBytes))
             page.Add(new(key.Existed ? Load(key, key.Before) : null, key.Exists ? Load(key, key.After) : null));
         return page;

@@ -95,7 +95,8 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
     /// <summary>Checks the roles that are about to become tenants against the tenants and against each other.</summary>
     StoreError CheckAllRoles()
     {
-        var (spans, users) = (new List<KeySpan>(), new HashSet<string>(StringComparer.Ordinal));
+        var spans = new List<KeySpan>();
+        var users = new HashSet<string>(StringComparer.Ordinal);
         foreach (var role in auth.View.RolesInOrder)
         {
             if (Tenants.WithRole(role.Name) is not null || PrefixOf(role) is not { } prefix)

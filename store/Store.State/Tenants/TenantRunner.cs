@@ -95,7 +95,8 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         var digest = SHA256.HashData([.. Tenants.Catalog.Seed.Span, .. BigEndian.GetBytes((long)record.Id)]);
         // The mask preserves the sign, because generated lease IDs must be positive.
         record.LeaseMask = (BinaryPrimitives.ReadInt64BigEndian(digest) & long.MaxValue) | 1;
-        (record.CreatedRevision, record.Since) = (store.Revision, auth.View.Revision + 1);
+        record.CreatedRevision = store.Revision;
+        record.Since = auth.View.Revision + 1;
         var tenant = new Tenant(record);
         auth.SaveTenant(tenant);
         usage.Measure(tenant, store.Reader.Root, leases);

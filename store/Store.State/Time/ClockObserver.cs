@@ -24,13 +24,17 @@ sealed class ClockObserver
     {
         // Ignore the time record that is loaded from disk at startup, because its age is unknown.
         if (!hasTicked)
-            (lastObserved, hasTicked) = (newest, true);
+        {
+            lastObserved = newest;
+            hasTicked = true;
+        }
         if (newest is not { } time || time.Revision == lastObserved?.Revision)
             return;
         var observed = new ClockEstimate(time.Era, time.SteadyMs - monotonicMs);
         if (ConfirmsCandidate(time, observed) || HasLessDelay(observed))
             Estimate = observed;
-        (lastObserved, candidate) = (time, observed);
+        lastObserved = time;
+        candidate = observed;
     }
 
     /// <summary>

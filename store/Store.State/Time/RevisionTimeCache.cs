@@ -36,7 +36,8 @@ sealed class RevisionTimeCache(RevisionTimeReader times, long compacted, long no
 
     int LowerBound(long revision)
     {
-        var (low, high) = (0, known.Count);
+        var low = 0;
+        var high = known.Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;

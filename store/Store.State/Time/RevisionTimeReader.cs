@@ -101,7 +101,8 @@ public readonly struct RevisionTimeReader
     TimedRevision? LastWhere(Revision from, Revision to, Func<TimedRevision, bool> predicate)
     {
         TimedRevision? found = null;
-        var (low, high) = (from.Value, to.Value);
+        var low = from.Value;
+        var high = to.Value;
         while (low <= high)
         {
             var middle = low + (high - low) / 2;

@@ -53,7 +53,8 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         var end = newest.Revision < compacted ? newest.Revision : compacted;
         if (end <= deletedBelow)
             return;
-        var (from, to) = (MetaKeys.RevisionTime(deletedBelow.Value), MetaKeys.RevisionTime(end.Value));
+        var from = MetaKeys.RevisionTime(deletedBelow.Value);
+        var to = MetaKeys.RevisionTime(end.Value);
         var stored = engine.Scan(Table.Meta, from, to).Select(row => row.Key);
         var pending = unwritten
             .Where(revision => revision >= deletedBelow && revision < end)

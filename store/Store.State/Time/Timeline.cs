@@ -80,7 +80,8 @@ public sealed class Timeline(IReadOnlyList<TimestampRun> runs, long nowMs)
         var (ahead, behind) = OutOfOrder(corrected);
         for (var i = 1; i < corrected.Count; i++)
         {
-            var (before, after) = (corrected[i - 1], corrected[i]);
+            var before = corrected[i - 1];
+            var after = corrected[i];
             if (ahead[i] || behind[i - 1] || after.Index > before.Index + 1 || after.FirstMs < before.LastMs)
                 yield return (Math.Min(before.LastMs, after.FirstMs), Math.Max(before.LastMs, after.FirstMs));
         }
@@ -196,8 +197,10 @@ public sealed class Timeline(IReadOnlyList<TimestampRun> runs, long nowMs)
     /// </summary>
     static (bool[] Ahead, bool[] Behind) OutOfOrder(List<CorrectedRun> corrected)
     {
-        var (ahead, behind) = (new bool[corrected.Count], new bool[corrected.Count]);
-        var (earliest, latest) = (long.MaxValue, long.MinValue);
+        var ahead = new bool[corrected.Count];
+        var behind = new bool[corrected.Count];
+        var earliest = long.MaxValue;
+        var latest = long.MinValue;
         for (var (i, j) = (0, corrected.Count - 1); j >= 0; i++, j--)
         {
             behind[i] = corrected[i].LastMs + ToleranceMs < latest;
@@ -268,7 +271,8 @@ public sealed class Timeline(IReadOnlyList<TimestampRun> runs, long nowMs)
                 yield break;
             if (StepBefore(end + 1) is not null)
                 continue;
-            var (from, until) = (Math.Max(last, EndOf(before)), last - shifts[before]);
+            var from = Math.Max(last, EndOf(before));
+            var until = last - shifts[before];
             if (from < until)
                 yield return (from, until, new(runs[before].LastPosition, runs[end].LastPosition));
             // If the clock was correct before the jump, the outage starts only at this time.

@@ -26,7 +26,8 @@ public sealed class EventLog : IEventHistory
     /// </summary>
     public IEnumerable<RevisionEvents>? Read(Revision from, Revision to)
     {
-        var (low, high) = (Math.Max(from.Value, 1), Math.Min(to.Value, published.Latest.Revision.Value));
+        var low = Math.Max(from.Value, 1);
+        var high = Math.Min(to.Value, published.Latest.Revision.Value);
         if (low > high)
             return from < Compacted ? null : [];
         if (published.Tail.Find(low, high) is { } recent)

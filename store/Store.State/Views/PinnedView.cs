@@ -80,7 +80,8 @@ public sealed class PinnedView : IDisposable
     internal ReadOnlyMemory<byte>?[] ReadRows(RowId[] ids, long maxBytes)
     {
         var rows = new ReadOnlyMemory<byte>?[ids.Length];
-        var (positions, count) = (new int[ids.Length], 0);
+        var positions = new int[ids.Length];
+        var count = 0;
         for (var i = 0; i < ids.Length; i++)
             if (!ids[i].IsNone && published.Cache.Find(ids[i]) is null)
                 positions[count++] = i;
@@ -89,7 +90,8 @@ public sealed class PinnedView : IDisposable
         Array.Resize(ref positions, count);
         var inOrder = Array.ConvertAll(positions, i => ids[i]);
         Array.Sort(inOrder, positions);
-        var (next, packed) = (0, new PackedRows());
+        var next = 0;
+        var packed = new PackedRows();
         foreach (var row in snapshot.Values(Table.Revisions, inOrder.Select(Row.EngineKey)))
         {
             if (row is not null)

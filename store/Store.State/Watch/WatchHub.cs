@@ -106,7 +106,8 @@ public sealed class WatchHub(Revision published)
     /// </summary>
     void NotifyStreams(RevisionEvents change)
     {
-        var (events, matches) = (change.Events, 0L);
+        var events = change.Events;
+        var matches = 0L;
         for (var i = 0; i < events.Count; i++)
         {
             if (matches > WatcherCount + MinExactMatches)

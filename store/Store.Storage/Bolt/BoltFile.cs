@@ -105,7 +105,8 @@ public sealed class BoltFile : IDisposable
                 $"{path}: not an etcd snapshot (no valid bbolt meta page); specify a file created by `etcdctl snapshot"
                     + $" save`"
             );
-        var (length, expectedLength) = (RandomAccess.GetLength(file), (Int128)meta.Pages * meta.PageBytes);
+        var length = RandomAccess.GetLength(file);
+        var expectedLength = (Int128)meta.Pages * meta.PageBytes;
         if (expectedLength > length)
             throw new StorageException(
                 $"{path}: the file is truncated ({length} of {expectedLength} bytes); copy it again or take a new"
@@ -207,7 +208,10 @@ public sealed class BoltFile : IDisposable
 
     BoltElement Leaf(ulong id, ReadOnlyMemory<byte> at)
     {
-        var (flags, position, keyBytes, valueBytes) = (Number(at, 0), Number(at, 4), Number(at, 8), Number(at, 12));
+        var flags = Number(at, 0);
+        var position = Number(at, 4);
+        var keyBytes = Number(at, 8);
+        var valueBytes = Number(at, 12);
         return new(Slice(id, at, position, keyBytes), Slice(id, at, (long)position + keyBytes, valueBytes), flags, 0);
     }
 

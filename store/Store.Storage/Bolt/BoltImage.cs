@@ -53,7 +53,8 @@ public static class BoltImage
         int maxBufferedBytes = MaxBufferedBytes
     )
     {
-        var (pages, buffer) = (new Pages(), new PageBuffer(maxBufferedBytes));
+        var pages = new Pages();
+        var buffer = new PageBuffer(maxBufferedBytes);
         try
         {
             foreach (var page in pages.Generate(buckets, cancellationToken))

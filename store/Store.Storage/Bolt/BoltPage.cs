@@ -46,7 +46,8 @@ sealed class BoltPage(ushort flags)
         var position = BoltFormat.PageHeaderBytes + elements.Count * BoltFormat.ElementBytes;
         for (var i = 0; i < elements.Count; i++)
         {
-            var (start, element) = (BoltFormat.PageHeaderBytes + i * BoltFormat.ElementBytes, elements[i]);
+            var start = BoltFormat.PageHeaderBytes + i * BoltFormat.ElementBytes;
+            var element = elements[i];
             if (flags == BoltFormat.LeafPage)
                 WriteLeaf(image[start..], element, position - start);
             else

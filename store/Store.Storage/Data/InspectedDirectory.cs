@@ -85,7 +85,8 @@ public sealed record InspectedDirectory(
         walDirectory ??= System.IO.Path.Combine(member, "wal");
         var (log, logError) = Try(() => ReadLog(walDirectory), MaxAttempts);
         var (directories, directoriesError) = Try(() => StateDirectories.Read(System.IO.Path.Combine(member, "state")));
-        (string? directory, InstalledSnapshot? installed) = (null, null);
+        string? directory = null;
+        InstalledSnapshot? installed = null;
         if (directories is not null)
             (directory, installed) = EngineAtNextStartup(directories, log);
         var (state, stateError) = Try(

@@ -45,7 +45,8 @@ static class ChunkFile
     {
         using var file = new FileStream(tempPath, FileMode.Create, FileAccess.Write, FileShare.Read, Disk.MaxCallBytes);
         Span<byte> header = stackalloc byte[HeaderBytes];
-        var (unsynced, crc) = (0L, 0U);
+        var unsynced = 0L;
+        var crc = 0U;
         var free = Volume.ForPath(tempPath).FreeBytes;
         foreach (var chunk in chunks)
         {
@@ -75,7 +76,8 @@ static class ChunkFile
         if (!File.Exists(path))
             yield break;
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, Disk.MaxCallBytes);
-        var (header, crc) = (new byte[HeaderBytes], 0U);
+        var header = new byte[HeaderBytes];
+        var crc = 0U;
         while (TryFill(file, header))
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(header);

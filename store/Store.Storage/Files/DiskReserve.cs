@@ -69,7 +69,8 @@ public sealed class DiskReserve
     {
         lock (gate)
         {
-            var (volume, missing) = (Volume.ForPath(directory), Pieces - reservedPieces);
+            var volume = Volume.ForPath(directory);
+            var missing = Pieces - reservedPieces;
             return new(volume.FreeBytes - missing * PieceBytes, volume.FreeInodes - missing, Layout.ReserveBytes);
         }
     }
@@ -94,7 +95,8 @@ public sealed class DiskReserve
             {
                 neededAt = Stopwatch.GetTimestamp();
                 var volume = Volume.ForPath(directory);
-                var (free, inodes) = (volume.FreeBytes, (long)volume.FreeInodes);
+                var free = volume.FreeBytes;
+                var inodes = (long)volume.FreeInodes;
                 for (
                     ;
                     reservedPieces > 0 && (free < bytes || inodes < WorkingInodes);

@@ -65,7 +65,9 @@ sealed class UncachedFileStream : Stream
     {
         var count = RandomAccess.Read(file, reader.Buffer.Span, fetched);
         // A read returns an unaligned number of bytes only at the end of the file.
-        (buffered, fetched, ended) = (reader.Buffer[..count], fetched + count, count == 0 || count % Alignment != 0);
+        buffered = reader.Buffer[..count];
+        fetched = fetched + count;
+        ended = count == 0 || count % Alignment != 0;
         reader.Pace(count);
     }
 

@@ -31,7 +31,8 @@ static class EtcdImport
     {
         path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         var import = Path.Combine(path, "import");
-        var (member, original) = (DataDirectory.MemberDirectoryOf(path), DataDirectory.MemberDirectoryOf(import));
+        var member = DataDirectory.MemberDirectoryOf(path);
+        var original = DataDirectory.MemberDirectoryOf(import);
         var staged = Path.Combine(import, "new");
         // In this order, the checks cannot miss an import that another process is performing.
         if (ReadLog(path, walDirectory) is null && !Directory.Exists(original))

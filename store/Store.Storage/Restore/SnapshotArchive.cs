@@ -74,7 +74,10 @@ public sealed class SnapshotArchive : IDisposable
         {
             throw new StorageException($"{path}: the snapshot cannot be restored: {e.Message}", e);
         }
-        var (crc, keys, revision, version) = (Crc32C.Start, 0L, 0L, "");
+        var crc = Crc32C.Start;
+        var keys = 0L;
+        var revision = 0L;
+        var version = "";
         foreach (var bucket in file.Buckets)
         {
             crc = Crc32C.Add(crc, System.Text.Encoding.UTF8.GetBytes(bucket));

@@ -25,7 +25,10 @@ public sealed class StagedDataDirectory : IDisposable
         RestoredState restored
     )
     {
-        (this.data, this.storage, this.identity, this.first) = (data, storage, identity, first);
+        this.data = data;
+        this.storage = storage;
+        this.identity = identity;
+        this.first = first;
         Restored = restored;
         State = StateMachine.Open(storage.Engine, new());
         State.Apply(first.Entries);

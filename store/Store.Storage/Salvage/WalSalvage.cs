@@ -142,7 +142,8 @@ sealed class WalSalvage(List<FileDamage> damage)
             switch (item)
             {
                 case HardState state:
-                    (commit, isRecovering) = (state.Commit, false);
+                    commit = state.Commit;
+                    isRecovering = false;
                     break;
                 case FrameItem.Recovering:
                     isRecovering = true;
@@ -167,7 +168,8 @@ sealed class WalSalvage(List<FileDamage> damage)
             possiblyOverwritten.UnionWith(entries.Select(each => each.Index).Where(index => index > commit));
         possiblyOverwritten.Remove(entry.Index);
         entries.Add(entry);
-        (last, isAfterLostRecord) = (entry.Index, false);
+        last = entry.Index;
+        isAfterLostRecord = false;
     }
 
     /// <summary>

@@ -26,7 +26,9 @@ public sealed class OutgoingSnapshot : IDisposable
         EngineCorruption source
     )
     {
-        (DirectoryPath, Metadata, this.source) = (directory, metadata, source);
+        DirectoryPath = directory;
+        Metadata = metadata;
+        this.source = source;
         var manifest = written.Single(file => file.IsManifest).Name;
         Verify(manifest, () => VerifyFile(manifest, file => StateFileChecks.Manifest(file, file.Length)));
         Tables = written.Where(file => file.IsTable).ToDictionary(file => file.Name, StringComparer.Ordinal);

@@ -133,7 +133,9 @@ sealed class SnapshotReceiver(string directory, Func<long>? freeBytes = null) : 
         if (HasAllParts)
             throw InvalidChunk("starts a file that the header does not list");
         var path = PartPath;
-        (crc, offset, synced) = (Crc32C.Start, 0, 0);
+        crc = Crc32C.Start;
+        offset = 0;
+        synced = 0;
         return file = Disk.Try(path, "cannot be created", () =>
             File.OpenHandle(path, FileMode.Create, FileAccess.Write)
         );

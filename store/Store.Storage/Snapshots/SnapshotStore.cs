@@ -41,8 +41,11 @@ public sealed class SnapshotStore
     readonly StateDirectories directories;
     readonly DiskReserve? reserve;
 
-    internal SnapshotStore(StateDirectories directories, DiskReserve? reserve = null) =>
-        (this.directories, this.reserve) = (directories, reserve);
+    internal SnapshotStore(StateDirectories directories, DiskReserve? reserve = null)
+    {
+        this.directories = directories;
+        this.reserve = reserve;
+    }
 
     /// <summary>
     /// Creates a checkpoint to send. Blocks during a flush and while the key index is being saved. Concurrent writes

@@ -83,7 +83,8 @@ sealed class StateDirectories
         lock (gate)
         {
             WritePointer(directory, engine, installed);
-            (Current, Installed) = (engine, installed);
+            Current = engine;
+            Installed = installed;
         }
     }
 

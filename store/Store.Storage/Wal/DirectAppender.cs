@@ -48,7 +48,8 @@ sealed class DirectAppender : IDisposable
         {
             var kept = (int)(end % BlockBytes);
             var count = Math.Min(bytes.Length, blocks.Length - kept);
-            var (used, padded) = (kept + count, (int)RoundUp(kept + count));
+            var used = kept + count;
+            var padded = (int)RoundUp(kept + count);
             bytes[..count].CopyTo(blocks[kept..]);
             blocks[used..padded].Clear();
             RandomAccess.Write(file, blocks[..padded], end - kept);

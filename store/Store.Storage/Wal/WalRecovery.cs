@@ -164,7 +164,8 @@ sealed class WalRecovery
                 break;
             }
             ApplyItems(image, offset, reading.Payload, isFirst: offset == Frame.Sector);
-            (last, offset) = (offset, offset + reading.Size);
+            last = offset;
+            offset = offset + reading.Size;
             sequence++;
         }
         NextSequence = sequence;
@@ -267,7 +268,9 @@ sealed class WalRecovery
                 ApplyEntries(ref reader, image, offset);
                 break;
             case FrameItem.Start:
-                (start, isCompacted, discontinuity) = (reader.Point(), false, null);
+                start = reader.Point();
+                isCompacted = false;
+                discontinuity = null;
                 lastConfig = start.Config;
                 entries.Clear();
                 InvalidateOpeningsAfter(start.Index);
@@ -287,7 +290,9 @@ sealed class WalRecovery
     {
         if (openings.Count == 0 || discontinuity is not null)
         {
-            (start, isCompacted, discontinuity) = (point, point.Index > LogIndex.Zero, null);
+            start = point;
+            isCompacted = point.Index > LogIndex.Zero;
+            discontinuity = null;
             entries.Clear();
         }
         else if (point.Index != LastIndex || point.Term != LastTerm)

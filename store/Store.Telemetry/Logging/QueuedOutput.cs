@@ -35,7 +35,10 @@ public sealed class QueuedOutput : LogOutput
     /// <param name="notice">Formats the line that reports the number of dropped lines.</param>
     public QueuedOutput(LogOutput output, int maxBytes, Counter droppedTotal, Func<long, ReadOnlyMemory<byte>> notice)
     {
-        (this.output, this.maxBytes, this.droppedTotal, this.notice) = (output, maxBytes, droppedTotal, notice);
+        this.output = output;
+        this.maxBytes = maxBytes;
+        this.droppedTotal = droppedTotal;
+        this.notice = notice;
         new Thread(Run) { Name = "log output", IsBackground = true }.Start();
     }
 

@@ -57,13 +57,18 @@ public static class MetricRegistry
     /// </summary>
     public static Func<T> OncePerScrape<T>(Func<T> compute)
     {
-        var (gate, computedAt, value) = (new Lock(), -1L, default(T));
+        var gate = new Lock();
+        var computedAt = -1L;
+        var value = default(T);
         return () =>
         {
             lock (gate)
             {
                 if (Volatile.Read(ref scrapes) is var scrape && scrape != computedAt)
-                    (value, computedAt) = (compute(), scrape);
+                {
+                    value = compute();
+                    computedAt = scrape;
+                }
                 return value!;
             }
         };

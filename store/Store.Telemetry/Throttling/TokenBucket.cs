@@ -65,7 +65,8 @@ public sealed class TokenBucket
             rejected = rejectedSinceAcquired++;
             if (tokens < 1)
                 return false;
-            (tokens, rejectedSinceAcquired) = (tokens - 1, 0);
+            tokens = tokens - 1;
+            rejectedSinceAcquired = 0;
             return true;
         }
     }

@@ -30,7 +30,8 @@ sealed class MemberFlagOptions(IReadOnlyList<Option> options)
 
     static Option Create(Flag flag, bool hidden)
     {
-        var (name, defaultValue) = ("--" + flag.Name, flag.Default.Length > 0 ? flag.Default : null);
+        var name = "--" + flag.Name;
+        var defaultValue = flag.Default.Length > 0 ? flag.Default : null;
         Option option =
             flag.Kind == FlagKind.Boolean
                 ? CommandOptions.Switch(name, flag.Help)

@@ -80,7 +80,8 @@ static class ObjectStoreOptions
 
     static LocationOptions.S3Encryption? EncryptionOf(ParseResult parsed)
     {
-        var (method, key) = (parsed.GetValue(S3Encryption), parsed.GetValue(S3EncryptionKey));
+        var method = parsed.GetValue(S3Encryption);
+        var key = parsed.GetValue(S3EncryptionKey);
         if (method is not (null or "AES256" or "aws:kms"))
             throw new ConfigurationException($"--s3-encryption must be AES256 or aws:kms, not '{method}'");
         if (key is not null && method != "aws:kms")

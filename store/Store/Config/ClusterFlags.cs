@@ -72,11 +72,10 @@ static class ClusterFlags
         var name = flags["name"].Text;
         if (name.Length == 0)
             throw new ConfigurationException("--name must not be empty");
-        var (clientTls, peerTls) = (TlsFlags.Clients(flags), TlsFlags.Peers(flags));
-        var (clientUrls, peerUrls) = (
-            ListenUrls(flags, "listen-client-urls", clientTls, "client"),
-            ListenUrls(flags, "listen-peer-urls", peerTls, "peer")
-        );
+        var clientTls = TlsFlags.Clients(flags);
+        var peerTls = TlsFlags.Peers(flags);
+        var clientUrls = ListenUrls(flags, "listen-client-urls", clientTls, "client");
+        var peerUrls = ListenUrls(flags, "listen-peer-urls", peerTls, "peer");
         var host = new Lazy<IPAddress?>(DefaultHost.Find);
         var advertised = Urls(flags, PeersFlag);
         // Keep advertising the localhost URL if --initial-cluster lists it explicitly.

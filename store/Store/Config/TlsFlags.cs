@@ -101,7 +101,8 @@ static class TlsFlags
         var (dialCert, dialKey) = Pair(flags, prefix + "client-cert-file", prefix + "client-key-file");
         var (protocols, suites) = Versions(flags);
         var years = flags["self-signed-cert-validity"].InRange(1, 100);
-        var (names, hosts) = (side + "cert-allowed-cn", side + "cert-allowed-hostname");
+        var names = side + "cert-allowed-cn";
+        var hosts = side + "cert-allowed-hostname";
         if (flags[names].List.Length > 0 && flags[hosts].List.Length > 0)
             throw new ConfigurationException($"--{names} and --{hosts} are mutually exclusive; specify only one");
         return new()
@@ -125,7 +126,8 @@ static class TlsFlags
 
     static (string Cert, string Key) Pair(FlagValues flags, string certFlag, string keyFlag)
     {
-        var (cert, key) = (flags[certFlag].Text, flags[keyFlag].Text);
+        var cert = flags[certFlag].Text;
+        var key = flags[keyFlag].Text;
         return cert.Length > 0 == key.Length > 0
             ? (cert, key)
             : throw new ConfigurationException(
@@ -135,10 +137,8 @@ static class TlsFlags
 
     static (SslProtocols Protocols, ImmutableArray<TlsCipherSuite> Suites) Versions(FlagValues flags)
     {
-        var (min, max) = (
-            Version(flags, "tls-min-version", SslProtocols.Tls12),
-            Version(flags, "tls-max-version", SslProtocols.Tls13)
-        );
+        var min = Version(flags, "tls-min-version", SslProtocols.Tls12);
+        var max = Version(flags, "tls-max-version", SslProtocols.Tls13);
         if (min > max)
             throw new ConfigurationException(
                 $"min version ({flags["tls-min-version"].Text}) is greater than max version"

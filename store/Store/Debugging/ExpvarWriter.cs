@@ -33,7 +33,8 @@ static class ExpvarWriter
 
     static JsonObject Consensus(INode node)
     {
-        var (status, progress) = (node.Status, new JsonObject());
+        var status = node.Status;
+        var progress = new JsonObject();
         foreach (var follower in status.Followers)
             progress[follower.Id.ToString()] = new JsonObject
             {

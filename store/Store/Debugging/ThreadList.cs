@@ -64,7 +64,8 @@ static class ThreadList
             if (Read(directory + "/stat") is not { Length: > 0 } stat)
                 continue;
             // The thread name is enclosed in parentheses and may contain any character.
-            var (open, close) = (stat.IndexOf('(', StringComparison.Ordinal), stat.LastIndexOf(')'));
+            var open = stat.IndexOf('(', StringComparison.Ordinal);
+            var close = stat.LastIndexOf(')');
             var fields = stat[(close + 2)..].Split(' ');
             var ticks =
                 long.Parse(fields[11], CultureInfo.InvariantCulture)

@@ -49,7 +49,8 @@ sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvR
     {
         var own = self.PeerUrls.SelectMany(PeerUrls.AddressesOf).ToHashSet();
         // Use the URL from the record for the local member too, so that all members compute the same IDs.
-        var (others, localUrls) = (new List<InitialMember>(), new List<string>());
+        var others = new List<InitialMember>();
+        var localUrls = new List<string>();
         foreach (var url in urls)
         {
             if (self.PeerUrls.Contains(url) || own.Overlaps(PeerUrls.AddressesOf(url)))

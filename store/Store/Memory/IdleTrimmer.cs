@@ -61,11 +61,16 @@ sealed class IdleTrimmer(IProcessMemory memory, Func<Task> trimBuffers, TimeProv
 
     void Advance()
     {
-        var (elapsed, allocatedBefore, used) = (time.GetElapsedTime(polledAt), allocated, memory.PrivateBytes);
+        var elapsed = time.GetElapsedTime(polledAt);
+        var allocatedBefore = allocated;
+        var used = memory.PrivateBytes;
         (polledAt, allocated, lowest) = (time.GetTimestamp(), memory.TotalAllocatedBytes, Math.Min(lowest, used));
         untilDue -= elapsed;
         if (allocated - allocatedBefore > QuietBytesPerSecond * elapsed.TotalSeconds)
-            (untilDue, next) = (QuietPeriod, Step.TrimBuffers);
+        {
+            untilDue = QuietPeriod;
+            next = Step.TrimBuffers;
+        }
         if (untilDue <= TimeSpan.Zero)
             next = next switch
             {
@@ -97,7 +102,9 @@ sealed class IdleTrimmer(IProcessMemory memory, Func<Task> trimBuffers, TimeProv
         if (memory.IsCollecting)
             return Step.Release;
         memory.Release(compact: memory.HeapBytes <= MaxCompactedBytes);
-        (lowest, untilDue, allocated) = (memory.PrivateBytes, RepeatInterval, memory.TotalAllocatedBytes);
+        lowest = memory.PrivateBytes;
+        untilDue = RepeatInterval;
+        allocated = memory.TotalAllocatedBytes;
         return Step.TrimBuffers;
     }
 }

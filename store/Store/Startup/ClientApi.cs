@@ -73,7 +73,8 @@ static class ClientApi
         );
         host.Lifetime.ApplicationStopped.Register(leaderLoss.Dispose);
 
-        var (agents, pacer) = (new AgentPool(Time), new BatchPacer(Time));
+        var agents = new AgentPool(Time);
+        var pacer = new BatchPacer(Time);
         var table = new MethodTable([
             .. Methods(options, member, flow, access, tokens, agents, pacer, logger),
             .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
@@ -143,7 +144,9 @@ static class ClientApi
         ILogger logger
     )
     {
-        var (identity, node, api) = (member.Identity, member.Loop, OptionsOf(options));
+        var identity = member.Identity;
+        var node = member.Loop;
+        var api = OptionsOf(options);
         var feed = WatchFeed.Create(node);
         var peers = PeerSecurityOf(options, node);
         var kv = new KvService(api, identity, node, flow);
@@ -199,7 +202,8 @@ static class ClientApi
         CancellationToken stopping
     )
     {
-        var (identity, node) = (member.Identity, member.Loop);
+        var identity = member.Identity;
+        var node = member.Loop;
         var target = new NodeTarget(node, pacer, OptionsOf(options), Time);
         var sources = new SourceFactory(Path.Combine(options.DataDirectory, "replication"), options.Standby);
         LinkMetrics.Observe(node, Time);

@@ -16,7 +16,8 @@ static class LeadershipHandover
     public static async Task RunAsync(ServerOptions options, INode loop, ILogger logger)
     {
         var status = loop.Status;
-        var (self, leader) = (status.Id.ToString(), status.Leader.ToString());
+        var self = status.Id.ToString();
+        var leader = status.Leader.ToString();
         if (!loop.IsLeader)
         {
             StartupLog.TransferNotLeading(logger, self, leader);

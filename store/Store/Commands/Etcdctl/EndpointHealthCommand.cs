@@ -35,7 +35,8 @@ static class EndpointHealthCommand
 
     static async Task<int> RunAsync(ParseResult parsed)
     {
-        var (output, error) = (Console.Out, Console.Error);
+        var output = Console.Out;
+        var error = Console.Error;
         var flags = FlagReader.WithVariables(parsed);
         var timeout = ConnectionSettings.ReadCommandTimeout(flags) ?? DefaultTimeout;
         using var listing = new CancellationTokenSource(timeout);

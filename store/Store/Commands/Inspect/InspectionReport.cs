@@ -109,7 +109,8 @@ sealed class InspectionReport(TextWriter output)
 
     static string Describe(Tenant tenant, StateView view)
     {
-        var (usage, quota) = (view.UsageOf(tenant.Id), view.Auth.Tenants.LimitsOf(tenant).QuotaBytes);
+        var usage = view.UsageOf(tenant.Id);
+        var quota = view.Auth.Tenants.LimitsOf(tenant).QuotaBytes;
         return $"{ControlCharacters.Escape(tenant.Name)} (ID {tenant.Id}):"
             + $" {tenant.State.ToString().ToLowerInvariant()}; {Number(usage.Keys)} keys, {Number(usage.Leases)}"
             + $" leases, {Number(usage.Bytes)}"

@@ -59,10 +59,8 @@ sealed class ControlPlane(ApiServer api)
 
     static string? FailureOf(JsonNode container)
     {
-        var (terminated, waiting) = (
-            container["state"]?["terminated"] ?? container["lastState"]?["terminated"],
-            container["state"]?["waiting"]
-        );
+        var terminated = container["state"]?["terminated"] ?? container["lastState"]?["terminated"];
+        var waiting = container["state"]?["waiting"];
         var failed =
             terminated is not null && (int?)terminated["exitCode"] != 0 ? terminated
             : waiting is not null && !StartingReasons.Contains((string?)waiting["reason"]) ? waiting

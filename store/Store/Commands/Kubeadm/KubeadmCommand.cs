@@ -182,7 +182,8 @@ static class KubeadmCommand
     /// </summary>
     static Command CreateGate()
     {
-        var (directory, id) = (new Argument<string>("data-dir"), new Argument<string>("id"));
+        var directory = new Argument<string>("data-dir");
+        var id = new Argument<string>("id");
         var gate = new Command("gate", "Wait until the migration opens the gate.") { directory, id };
         gate.Hidden = true;
         gate.SetAction(async parsed =>

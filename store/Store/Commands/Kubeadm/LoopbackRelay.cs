@@ -67,8 +67,10 @@ sealed class LoopbackRelay(Uri local, Uri target) : IAsyncDisposable
         try
         {
             using var member = await ConnectAsync(cancellation);
-            (client.NoDelay, member.NoDelay) = (true, true);
-            var (near, far) = (client.GetStream(), member.GetStream());
+            client.NoDelay = true;
+            member.NoDelay = true;
+            var near = client.GetStream();
+            var far = member.GetStream();
             await Task.WhenAny(near.CopyToAsync(far, cancellation), far.CopyToAsync(near, cancellation));
         }
         catch (Exception e) when (IsClosed(e))

@@ -21,7 +21,10 @@ sealed class NodeContext : IAsyncDisposable
         StepReporter progress
     )
     {
-        (Plan, this.credentials, ControlPlane, Progress) = (plan, credentials, controlPlane, progress);
+        Plan = plan;
+        this.credentials = credentials;
+        ControlPlane = controlPlane;
+        Progress = progress;
         Old = new(plan.Manifest);
         New = Old.WithImage(plan.TargetImage);
         Self = plan.Nodes.First(node => node.PeerUrl == Old.PeerUrl);

@@ -32,7 +32,9 @@ sealed class StepReporter(Action<string> write, CancellationToken stopping)
     /// <exception cref="MigrationException">The timeout has elapsed.</exception>
     public async Task WaitAsync(string subject, Func<Task<string?>> obstacle, TimeSpan? timeout = null)
     {
-        var (clock, nextNotice, limit) = (Stopwatch.StartNew(), FirstNotice, timeout ?? DefaultTimeout);
+        var clock = Stopwatch.StartNew();
+        var nextNotice = FirstNotice;
+        var limit = timeout ?? DefaultTimeout;
         while (await CheckAsync(obstacle) is { } reason)
         {
             var text = reason == "" ? subject : $"{subject}: {reason}";

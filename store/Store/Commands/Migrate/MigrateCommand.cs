@@ -147,7 +147,9 @@ static class MigrateCommand
         if (parsed.GetValue(CredentialsDir) is not { } directory)
             return settings;
         string? FindFile(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
-        var (cert, key, password) = (FindFile("tls.crt"), FindFile("tls.key"), FindFile("etcd-root-password"));
+        var cert = FindFile("tls.crt");
+        var key = FindFile("tls.key");
+        var password = FindFile("etcd-root-password");
         if (cert is null != key is null)
             throw new MigrationException(
                 $"{directory} contains only one of tls.crt and tls.key; provide both or neither",

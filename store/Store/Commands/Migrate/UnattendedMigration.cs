@@ -116,10 +116,8 @@ sealed class UnattendedMigration(
     static async Task<bool> StoresPodAsync(EtcdClient etcd, PodIdentity pod, CancellationToken stopping)
     {
         const int PageKeys = 10_000;
-        var (suffix, uid) = (
-            ByteString.CopyFromUtf8($"/pods/{pod.Namespace}/{pod.Name}"),
-            ByteString.CopyFromUtf8(pod.Uid)
-        );
+        var suffix = ByteString.CopyFromUtf8($"/pods/{pod.Namespace}/{pod.Name}");
+        var uid = ByteString.CopyFromUtf8(pod.Uid);
         var range = new RangeRequest
         {
             Key = EtcdClient.Zero,
@@ -188,7 +186,8 @@ sealed class UnattendedMigration(
                 failure = e;
             }
             await Task.Delay(StatusInterval, ending);
-            var (stage, copied) = (migration.Stage, migration.Revision);
+            var stage = migration.Stage;
+            var copied = migration.Revision;
             if (newest is not null && copied >= newest)
                 caughtUpAt = requestedAt;
             // Previous errors are cleared once the snapshot has been copied.

@@ -51,7 +51,8 @@ static class RecoverCommand
                 "--wal-dir and --yes cannot be used when comparing several data directories; remove them, or specify"
                     + " only the --data-dir to recover from"
             );
-        var (usable, unusable) = (new List<RecoveryCandidate>(), new List<(string Directory, string Reason)>());
+        var usable = new List<RecoveryCandidate>();
+        var unusable = new List<(string Directory, string Reason)>();
         foreach (var directory in directories)
         {
             try

@@ -108,7 +108,8 @@ static class SalvageCommand
 
     static SalvageReport WriteMember(DirectorySalvage salvage, ParseResult parsed)
     {
-        var (view, losses) = (salvage.State.View, salvage.State.Losses);
+        var view = salvage.State.View;
+        var losses = salvage.State.Losses;
         var member = MemberOf(salvage, parsed);
         var (clusterId, self, members) = InitialMembership.FromOptions(member);
         // Start in term 2 so that the member treats its cluster as already bootstrapped and ignores an
