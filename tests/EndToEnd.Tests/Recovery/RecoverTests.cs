@@ -36,6 +36,14 @@ public sealed partial class RecoverTests
         var compared = await RecoverAsync($"--data-dir={behind.DataDirectory}", $"--data-dir={ahead.DataDirectory}");
         Assert.Equal(0, compared.ExitCode);
         Assert.Contains($"{ahead.Name} is the most up to date", compared.Output, StringComparison.Ordinal);
+        var json = await RecoverAsync(
+            $"--data-dir={behind.DataDirectory}",
+            $"--data-dir={ahead.DataDirectory}",
+            "-o",
+            "json"
+        );
+        var best = System.Text.Json.JsonElement.Parse(json.Output).GetProperty("usable")[0];
+        Assert.Equal(ahead.Name, best.GetProperty("member").GetString());
 
         var prompted = await RecoverAsync($"--data-dir={ahead.DataDirectory}");
         Assert.Equal(1, prompted.ExitCode);

@@ -25,6 +25,10 @@ static class RecoverCommand
         If --data-dir is repeated, the command only reports which directory is the most up to date.
         """;
 
+    static readonly Option<string> Format = Vocabulary.OutputFormat(
+        "Output format of the comparison of several directories: simple (default) or json."
+    );
+
     public static Command Create()
     {
         var command = new Command("recover", Description)
@@ -32,6 +36,7 @@ static class RecoverCommand
             DataDirectoryOptions.DataDir,
             DataDirectoryOptions.WalDir,
             Vocabulary.Yes,
+            Format,
         };
         command.SetAction(parsed =>
         {
@@ -51,6 +56,7 @@ static class RecoverCommand
                 "--wal-dir and --yes cannot be used when comparing several data directories; remove them, or specify"
                     + " only the --data-dir to recover from"
             );
+        var isJson = parsed.IsJson(Format);
         var usable = new List<RecoveryCandidate>();
         var unusable = new List<(string Directory, string Reason)>();
         foreach (var directory in directories)
@@ -71,12 +77,19 @@ static class RecoverCommand
                     + $" belongs to cluster {candidates[0].Identity.ClusterId:x}; compare only members of the same"
                     + $" cluster"
             );
-        RecoveryReport.Compare(candidates, unusable, output);
+        if (isJson)
+            output.WriteLine(RecoveryJson.Serialize(candidates, unusable));
+        else
+            RecoveryReport.Compare(candidates, unusable, output);
         return candidates.Count > 0;
     }
 
     static bool Recover(ParseResult parsed, TextReader input, TextWriter output)
     {
+        if (parsed.IsJson(Format))
+            throw new ConfigurationException(
+                "--output json applies only to a comparison; repeat --data-dir, or use 'store inspect --output json'"
+            );
         var directory = DataDirectoryOptions.DataDirectory(parsed);
         var walDirectory = DataDirectoryOptions.WalDirectory(parsed);
         var candidate = RecoveryCandidate.Read(directory, walDirectory);
