@@ -100,7 +100,7 @@ sealed class ConsoleListener(MemberForwarder member, RestoreRoutes restores, Pro
         await exchange.RespondAsync(new SessionResponse { Session = secret });
     }
 
-    static RpcException Denied(string reason) => new(new(StatusCode.PermissionDenied, reason));
+    static RpcException Denied(string reason) => new(new Status(StatusCode.PermissionDenied, reason));
 
     static Status? StatusOf(Exception exception) =>
         exception switch

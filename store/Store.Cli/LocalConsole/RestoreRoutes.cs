@@ -153,5 +153,5 @@ sealed class RestoreRoutes(ObjectRestore? restore)
                 : throw Error(StatusCode.Aborted, "this plan has been applied or replaced; create a new plan");
     }
 
-    static RpcException Error(StatusCode code, string message) => new(new(code, message));
+    static RpcException Error(StatusCode code, string message) => new(new Status(code, message));
 }

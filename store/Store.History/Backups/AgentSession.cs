@@ -136,5 +136,5 @@ static class AgentErrors
             new Metadata { { AuthSetup.RequiredRoleTrailer, AuthView.History } }
         );
 
-    public static RpcException Failed(string message) => new(new(StatusCode.OutOfRange, message));
+    public static RpcException Failed(string message) => new(new Status(StatusCode.OutOfRange, message));
 }

@@ -93,7 +93,7 @@ public readonly struct RevisionResolver(HistoryReader reader)
             _ => true,
         };
 
-    static RpcException OutOfRange(string message) => new(new(StatusCode.OutOfRange, message));
+    static RpcException OutOfRange(string message) => new(new Status(StatusCode.OutOfRange, message));
 
     static string Name(PointInTime? point) =>
         point?.PointCase switch

@@ -80,7 +80,7 @@ static class BackendKeys
         var main = BinaryPrimitives.ReadInt64BigEndian(key);
         var sub = BinaryPrimitives.ReadInt64BigEndian(key[9..]);
         return main is >= 0 and <= Mvcc.Revision.MaxValue && sub is >= 0 and <= int.MaxValue
-            ? (new(new(main), (int)sub), tombstone)
+            ? (new RowId(new Revision(main), (int)sub), tombstone)
             : null;
     }
 

@@ -32,7 +32,10 @@ public sealed record LinkState(uint Tenant, Link Link, ulong Sequence, LinkProgr
 /// <param name="record">The stored state, which must not be modified.</param>
 public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDictionary<uint, LinkState> links)
 {
-    public static readonly ReplicationView Empty = new(new(), ImmutableSortedDictionary<uint, LinkState>.Empty);
+    public static readonly ReplicationView Empty = new(
+        new ReplicationRecord(),
+        ImmutableSortedDictionary<uint, LinkState>.Empty
+    );
 
     public ReplicationRecord Record => record;
 

@@ -84,7 +84,11 @@ public sealed class ChangeCodec
         var length = (int)(flagged & ~DeleteFlag);
         if (main is <= 1 or > Revision.MaxValue || sub is < 0 or int.MaxValue || length > bytes.Length - HeaderBytes)
             throw Malformed();
-        var change = new ReplicatedChange(new(new(main), sub), flagged >= DeleteFlag, rest.Slice(HeaderBytes, length));
+        var change = new ReplicatedChange(
+            new RowId(new Revision(main), sub),
+            flagged >= DeleteFlag,
+            rest.Slice(HeaderBytes, length)
+        );
         _ = change.Fields;
         return change;
     }

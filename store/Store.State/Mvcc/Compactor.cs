@@ -83,7 +83,7 @@ sealed class Compactor(RowStorage storage, MvccStore store)
             progress = progress with
             {
                 Target = store.Floors.Lowest,
-                Position = new(new(Math.Max(progress.Finished, 0)), 0),
+                Position = RowId.FirstOf(Math.Max(progress.Finished, 0)),
             };
         var next = Walk(maxRows, Math.Min(upTo, progress.Target));
         progress = next is { } position
@@ -103,7 +103,7 @@ sealed class Compactor(RowStorage storage, MvccStore store)
     /// </summary>
     RowId? Walk(int maxRows, long upTo)
     {
-        var end = new RowId(new(upTo + 1), 0);
+        var end = RowId.FirstOf(upTo + 1);
         var seen = 0;
         var bytes = 0L;
         foreach (

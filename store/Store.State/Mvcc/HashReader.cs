@@ -33,7 +33,7 @@ static class HashReader
         var kept = RetainedRows(reader, revision, compacting);
         var nextKept = 0;
         var crc = Crc32C.Add(Crc32C.Start, "key"u8);
-        var end = Row.EngineKey(new(new(revision + 1), 0));
+        var end = Row.EngineKey(RowId.FirstOf(revision + 1));
         foreach (var (key, row) in rowsBefore(end))
         {
             if (isCanceled?.Invoke() == true)

@@ -296,7 +296,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         {
             SavedIndexRevision = saved.Revision;
             index.Load(saved.Leaves);
-            from = Row.EngineKey(new(new(saved.Revision + 1), 0));
+            from = Row.EngineKey(RowId.FirstOf(saved.Revision + 1));
         }
         foreach (var (key, value) in storage.Engine.Scan(Table.Revisions, from, to: null))
         {
@@ -337,8 +337,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     void DeleteIncompleteRows() =>
         batch.Writes.DeleteRange(
             Table.Revisions,
-            Row.EngineKey(new(new(Revision + 1), 0)),
-            Row.EngineKey(new(new(long.MaxValue), 0))
+            Row.EngineKey(RowId.FirstOf(Revision + 1)),
+            Row.EngineKey(RowId.FirstOf(long.MaxValue))
         );
 
     /// <summary>
@@ -352,9 +352,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
             return 0;
         if (revision == Revision)
             return Space.SupersededBytes;
-        var next = new RowId(new(revision + 1), 0);
+        var next = RowId.FirstOf(revision + 1);
         var written = changes.Count > 0 ? changes[0].Id.Main.Value : Revision + 1;
-        var end = Row.EngineKey(new(new(written), 0));
+        var end = Row.EngineKey(RowId.FirstOf(written));
         if (next.Main.Value < written)
             foreach (var (_, row) in storage.Engine.Scan(Table.Revisions, Row.EngineKey(next), end))
                 return Row.SupersededBytes(row);

@@ -119,7 +119,14 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         return new(this, slot)
         {
             KeyBytes = PrefixBytes + suffix.Length,
-            Change = new(new(new(main), sub), tombstone ? 0 : create, version, lease, valueBytes, tombstone),
+            Change = new(
+                new RowId(new Revision(main), sub),
+                tombstone ? 0 : create,
+                version,
+                lease,
+                valueBytes,
+                tombstone
+            ),
             Older = olderCount > OlderRows.MaxInline ? new(older, 0, olderCount) : new(memory, start + at, olderCount),
         };
     }

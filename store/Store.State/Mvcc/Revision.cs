@@ -41,5 +41,8 @@ public readonly record struct RowId(Revision Main, int Sub) : IComparable<RowId>
 
     public bool IsNone => Main.Value == 0;
 
+    /// <summary>Returns the ID of the first change of a revision.</summary>
+    public static RowId FirstOf(long revision) => new(new Revision(revision), Sub: 0);
+
     public int CompareTo(RowId other) => Main == other.Main ? Sub.CompareTo(other.Sub) : Main.CompareTo(other.Main);
 }

@@ -24,7 +24,7 @@ sealed class KeyLocks(SlicedCommand sliced)
 
     /// <summary>The command's revision, or <c>null</c> while a restore is still being planned.</summary>
     public IncompleteRevision? Incomplete { get; } =
-        sliced.Revision == 0 ? null : new(new(sliced.Revision), KeySpan.Of(sliced.Key, sliced.RangeEnd));
+        sliced.Revision == 0 ? null : new(new Revision(sliced.Revision), KeySpan.Of(sliced.Key, sliced.RangeEnd));
 
     public bool Blocks(IndexNode index, RangeRequest request) =>
         (request.Revision <= 0 || request.Revision >= revision)

@@ -23,5 +23,5 @@ public sealed record SalvagedDatabase(IKeyValueEngine Engine, bool IsRepaired)
     internal IEnumerable<EngineRow> RowsAfter(long revision) =>
         Engine.Scan(Table.Revisions, from: FirstKeyAfter(revision), to: null);
 
-    static byte[] FirstKeyAfter(long revision) => Row.EngineKey(new RowId(new Revision(revision + 1), Sub: 0));
+    static byte[] FirstKeyAfter(long revision) => Row.EngineKey(RowId.FirstOf(revision + 1));
 }

@@ -109,7 +109,7 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
     {
         var range = sliced.Remaining[0];
         NextSlice(sliced, new(), out var keys);
-        store.BeginSlice(new(new(sliced.Revision), range.NextSub), sliced.SupersededBytes);
+        store.BeginSlice(new RowId(new Revision(sliced.Revision), range.NextSub), sliced.SupersededBytes);
         keys.ForEach(Write);
         range.NextSub = store.EndSlice();
     }

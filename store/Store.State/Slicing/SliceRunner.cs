@@ -56,7 +56,7 @@ sealed class SliceRunner(
         running = SlicedCommand.Parser.ParseFrom(row);
         Locks = new(running);
         if (running.Command.LeaseRevoke is { } revoke)
-            leases.Revoking = new(new(revoke.ID), 0, 0);
+            leases.Revoking = new LeaseInfo(new LeaseId(revoke.ID), 0, 0);
     }
 
     /// <summary>Makes the current log entry apply the next slice, if a command is running.</summary>
@@ -204,7 +204,7 @@ sealed class SliceRunner(
         var maxKeys = (int)Math.Min(sliced.Command.SliceKeys, ushort.MaxValue);
         var deleted = 0;
         var bytes = 0L;
-        store.BeginSlice(new(new(sliced.Revision), range.NextSub), sliced.SupersededBytes);
+        store.BeginSlice(new RowId(new Revision(sliced.Revision), range.NextSub), sliced.SupersededBytes);
         foreach (var entry in NextKeys(range, sliced.Revision, maxKeys + 1))
         {
             if (deleted == maxKeys || bytes >= MaxSliceBytes)

@@ -317,7 +317,7 @@ public sealed class StateMachine
         published.ReplaceWith(next);
         published.Engine.Revoke();
 
-        var afterAllRows = new RowId(new Revision(long.MaxValue), 0);
+        var afterAllRows = RowId.FirstOf(long.MaxValue);
         batch.Writes.DeleteRange(Table.Revisions, Row.EngineKey(RowId.None), Row.EngineKey(afterAllRows));
         foreach (var kind in MetaKeys.Data)
             batch.Writes.DeleteRange(Table.Meta, kind, MetaKeys.EndOf(kind));

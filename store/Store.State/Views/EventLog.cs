@@ -49,7 +49,7 @@ public sealed class EventLog : IEventHistory
         // Read the first row before checking the compaction revision again. Reading the row pins a consistent snapshot,
         // so the check detects any compaction that has deleted rows from that snapshot.
         var rows = published
-            .Engine.Scan(Table.Revisions, Row.EngineKey(new(new(low), 0)), Row.EngineKey(new(new(high + 1), 0)))
+            .Engine.Scan(Table.Revisions, Row.EngineKey(RowId.FirstOf(low)), Row.EngineKey(RowId.FirstOf(high + 1)))
             .GetEnumerator();
         var any = rows.MoveNext();
         if (low < Compacted.Value)
