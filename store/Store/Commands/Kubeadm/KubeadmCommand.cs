@@ -188,12 +188,6 @@ static class KubeadmCommand
         gate.Hidden = true;
         gate.SetAction(async parsed =>
         {
-            if (
-                parsed.GetValue(DiscardWrites)
-                && !parsed.GetValue(DryRun)
-                && !UserInput.Confirm(parsed, "This discards all writes since the switchover. Continue?")
-            )
-                return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
             using var signals = new StopSignals();
             var (reached, open) = NodeFiles.GateFiles(parsed.GetRequiredValue(directory), parsed.GetRequiredValue(id));
             Disk.WriteAtomically(reached, System.Text.Encoding.UTF8.GetBytes(ServerVersion.Product));
