@@ -261,7 +261,8 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
             Violations.Add($"a second cluster was bootstrapped with the token {token}");
         var group = new StoreGroup(token, Hash(token), time)
         {
-            RestoredFrom = restore?["location"],
+            // The data comes from a backup location, or from the etcd cluster of a migration.
+            RestoredFrom = restore?.GetValueOrDefault("location") ?? restore?["from"],
             RevisionBump = RevisionBumpOf(restore),
         };
         if (
