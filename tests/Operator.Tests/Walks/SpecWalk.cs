@@ -346,7 +346,17 @@ sealed class SpecWalk : IWalk
         || (
             simulation.Cluster(Scenario.Cluster).Status?.Tls?.ClientRotation is not null
             && spec.Tls.CAOverlapSeconds <= OverlapSeconds
-        );
+        )
+        || IsRollbackPending(spec);
+
+    /// <summary>
+    /// Returns whether an update has failed and will be rolled back after memberTimeoutSeconds. If the failed member is
+    /// the only one, the status reports the lost quorum instead of a wait.
+    /// </summary>
+    bool IsRollbackPending(StoreClusterSpec spec) =>
+        spec is { Paused: false, Update.OnFailure: UpdateSpec.Rollback }
+        && simulation.Cluster(Scenario.Cluster) is { Status.Update: { Stable: not null, Failed: null } } cluster
+        && Condition(cluster, ConditionTypes.Ready).Reason == nameof(Reason.ImagePullFailed);
 
     /// <summary>Returns whether the spec names a missing image and requests unlimited retries.</summary>
     bool IsRetrying() =>

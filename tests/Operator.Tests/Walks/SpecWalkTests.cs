@@ -10,7 +10,12 @@ public sealed class SpecWalkTests
     [Fact]
     public void Any_sequence_of_spec_changes_converges_to_the_state_of_a_new_cluster() =>
         WalkRun.Run(
-            Seeds.For(fixedCount: 0, newCount: 2, soakCount: 16, regressions: [369678452, 268572607, 286824290]),
+            Seeds.For(
+                fixedCount: 0,
+                newCount: 2,
+                soakCount: 16,
+                regressions: [369678452, 268572607, 286824290, 520025180]
+            ),
             steps: 8,
             seed => new SpecWalk(seed)
         );
