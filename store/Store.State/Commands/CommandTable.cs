@@ -9,7 +9,7 @@ namespace Store.State.Commands;
 
 /// <summary>
 /// Lists every operation of the replicated log. To add one, declare it in replicated.proto and add a
-/// <see cref="CommandType"/> to the rows of its feature. No other code decides anything by the type of a command.
+/// <see cref="CommandType"/> to the rows of its feature. Only the formatters of log messages also list the types.
 /// </summary>
 public static class CommandTable
 {
