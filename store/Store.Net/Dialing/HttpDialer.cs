@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
@@ -32,23 +33,29 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
     public SocketsHttpHandler CreateHandler(Uri url) => CreateHandler(url, reason => LogRejected(url, reason));
 
     /// <summary>Sends one request on a new connection, without retries, and logs TLS failures.</summary>
+    /// <returns>The response, and the socket of its connection.</returns>
     /// <exception cref="IOException">No response was received.</exception>
-    public async Task<HttpResponseMessage> SendOnceAsync(
+    public async Task<(HttpResponseMessage Response, Socket Socket)> SendOnceAsync(
         Uri url,
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
     {
         Stream? established = null;
+        Socket? socket = null;
         string? rejection = null;
         using var handler = CreateHandler(url, reason => rejection = reason);
         var connect = handler.ConnectCallback!;
         // Allow only one connection attempt. The handler would otherwise retry when a connection closes without a
         // response, bypassing the caller's backoff.
-        handler.ConnectCallback = (context, token) =>
-            established is null
-                ? connect(context, token)
-                : throw new IOException("connection closed without a response");
+        handler.ConnectCallback = async (context, token) =>
+        {
+            if (established is not null)
+                throw new IOException("connection closed without a response");
+            var stream = await connect(context, token);
+            socket = ((NetworkStream)stream).Socket;
+            return stream;
+        };
         handler.PlaintextStreamFilter = (context, _) =>
         {
             if (context.InitialRequestMessage == request)
@@ -61,7 +68,7 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             var response = await client.SendAsync(request, cancellationToken);
             lock (gate)
                 lastErrors.Remove(url.Authority);
-            return response;
+            return (response, socket!);
         }
         catch (HttpRequestException exception)
         {

@@ -11,17 +11,12 @@ namespace Store.Node.Peers;
 /// </summary>
 /// <remarks>
 /// Waking a thread costs more than encrypting and sending a typical batch of messages. The thread that calls
-/// <see cref="Flush"/> therefore runs the writer itself, until a write has to wait. The writer must not block,
-/// and it moves bulk data to the thread pool.
+/// <see cref="Flush"/> therefore runs the writer itself, until a write has to wait. For the same reason, the reader
+/// runs on the socket event thread (see <see cref="InlineCompletions"/>). Neither may block, and both move bulk data to
+/// the thread pool.
 /// </remarks>
 sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, Stream output) : IDisposable
 {
-    /// <summary>
-    /// The largest batch that is written on the replica thread instead of the thread pool. Encrypting and sending this
-    /// much takes about 0.2 ms.
-    /// </summary>
-    const int MaxInlineBytes = 256 << 10;
-
     /// <summary>
     /// The maximum number of ping replies per ping interval. It prevents a peer that sends pings without reading the
     /// replies from filling the outbox.
@@ -98,7 +93,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] parts = [ReadAsync(ended.Token), WriteAsync(ended.Token), PingAsync(onPing, ended.Token)];
         var first = await Task.WhenAny([.. parts, overflowed.Task]);
-        // The connection may have failed on the replica thread.
+        // The connection may have failed on the replica thread or the socket event thread.
         await Task.Yield();
         Dispose();
         await ended.CancelAsync();
@@ -114,7 +109,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
             await WaitForOutboxAsync();
             if (TakeOutbox() is not { } full)
                 return;
-            if (full.Count > MaxInlineBytes)
+            if (full.Count > PeerFrames.MaxInlineBytes)
                 await Task.Yield();
             await output.WriteAsync(full.WrittenMemory, cancellationToken);
             bytesSent.Add(full.Count);

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Store.Net;
 using Store.Net.Dialing;
@@ -11,7 +12,11 @@ namespace Store.Node.Peers;
 
 /// <summary>The result of dialing a member.</summary>
 /// <param name="Stream">The upgraded connection, or <c>null</c> if the member rejected the connection.</param>
-sealed record DialResult(Stream? Stream, HandshakeResponse Response);
+sealed record DialResult(Stream? Stream, HandshakeResponse Response)
+{
+    /// <summary>The underlying socket, or <c>null</c> if the member rejected the connection.</summary>
+    public Socket? Socket { get; init; }
+}
 
 /// <summary>
 /// Opens connections to other members and performs the peer handshake. The caller is responsible for retries.
@@ -72,7 +77,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         using var request = new HttpRequestMessage(HttpMethod.Get, TargetOf(url));
         foreach (var (name, value) in hello.Headers(Convert.ToBase64String(RandomNumberGenerator.GetBytes(16))))
             request.Headers.TryAddWithoutValidation(name, value);
-        var response = await tls.SendOnceAsync(url, request, cancellationToken);
+        var (response, socket) = await tls.SendOnceAsync(url, request, cancellationToken);
         var reply = HandshakeResponse.Parse(name =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
@@ -80,7 +85,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
             reply = reply with { Result = HandshakeResult.FormerCluster };
         // The stream owns the connection from here on.
         if (reply is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
-            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply);
+            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply) { Socket = socket };
         using (response)
         {
             return reply is { Result: not HandshakeResult.Accepted }

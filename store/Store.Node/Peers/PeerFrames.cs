@@ -18,6 +18,12 @@ static class PeerFrames
     internal const int MaxEntriesFrameBytes = FrameBuffer.MaxFrameBytes / 2 + (1 << 20);
 
     /// <summary>
+    /// The number of bytes that a connection processes on the replica thread or the socket event thread before it moves
+    /// to the thread pool. Encrypting and sending this much takes about 0.2 ms.
+    /// </summary>
+    internal const int MaxInlineBytes = 256 << 10;
+
+    /// <summary>
     /// Returns the maximum size of a valid frame of this type. Larger frames are rejected without waiting for their
     /// data.
     /// </summary>
@@ -45,17 +51,24 @@ static class PeerFrames
     )
     {
         using var partialFrame = PartialFrameLimiter.Shared.Register(input);
+        var (left, inlineBytes) = (0L, 0L);
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
             var buffer = read.Buffer;
+            inlineBytes += buffer.Length - left;
+            if (inlineBytes > MaxInlineBytes || buffer.Length > MaxInlineBytes)
+            {
+                inlineBytes = 0;
+                await Task.Yield();
+            }
             var hasFrame = false;
             while (TryReadFrame(ref buffer, out var body))
             {
                 hasFrame = true;
                 handle((FrameType)body.Span[0], body[1..]);
             }
-            var left = buffer.Length;
+            left = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
             onDrained?.Invoke();
             partialFrame.Update(left, isNewFrame: hasFrame);

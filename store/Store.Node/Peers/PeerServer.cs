@@ -91,6 +91,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             await closed.CancelAsync();
             return;
         }
+        InlineCompletions.Enable(http.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
         var certificate = http.Connection.ClientCertificate;
         using var connection = new PeerConnection(network, hello.From, transport.Input, stream);
         await (

@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Store.Net.Dialing;
 using Store.Node.Peers;
@@ -58,5 +60,54 @@ public sealed class InlineIoTests
         Assert.Equal(messages, await received.Take(messages.Length).ToArrayAsync(stop.Token));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task A_socket_with_inline_completions_does_not_use_the_thread_pool()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var sender = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await sender.ConnectAsync(listener.LocalEndpoint, Cancellation);
+        using var receiver = await listener.AcceptSocketAsync(Cancellation);
+        InlineCompletions.Enable(receiver);
+
+        var usedThreadPool = ReceiveAsync();
+        sender.Send([1]);
+        Assert.False(await usedThreadPool);
+
+        async Task<bool> ReceiveAsync()
+        {
+            await receiver.ReceiveAsync(new byte[1], Cancellation).ConfigureAwait(false);
+            return Thread.CurrentThread.IsThreadPoolThread;
+        }
+    }
+
+    [Fact]
+    public async Task A_stream_of_small_frames_does_not_occupy_the_receiving_thread()
+    {
+        var frames = new FrameBuffer();
+        while (frames.Count < PeerFrames.MaxInlineBytes / 4)
+            MessageCodec.Write(frames, new Message.TimeoutNow(Peer, Self, new(1)));
+        var pipe = new Pipe(new(readerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0));
+        var inlineBytes = 0;
+        var receiving = new Thread(() =>
+        {
+            for (var i = 0; i < 5; i++)
+                _ = pipe.Writer.WriteAsync(frames.WrittenMemory).AsTask();
+            pipe.Writer.Complete();
+        });
+        var reading = await Task.Factory.StartNew(
+            () => PeerFrames.ReadAsync(pipe.Reader, Count, null, Cancellation),
+            Cancellation,
+            TaskCreationOptions.None,
+            TaskScheduler.Default
+        );
+        receiving.Start();
+        await reading;
+        Assert.InRange(inlineBytes, 1, 4 * frames.Count);
+
+        void Count(FrameType type, ReadOnlyMemory<byte> payload) =>
+            inlineBytes += Thread.CurrentThread == receiving ? FrameBuffer.HeaderBytes + 1 + payload.Length : 0;
     }
 }
