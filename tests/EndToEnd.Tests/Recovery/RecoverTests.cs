@@ -123,8 +123,10 @@ public sealed partial class RecoverTests
         var wal = Path.Combine(recovering.DataDirectory, "member", "wal");
         await using (var file = File.OpenWrite(Directory.GetFiles(wal, "*.wal").Single()))
             file.Write("damage"u8);
+        var earlierLog = recovering.Log().Length;
         recovering.Start();
-        await Wait.UntilAsync(() => Directory.GetFiles(wal, "*.wal", SearchOption.AllDirectories).Length > 1);
+        // Counting the segments would not do, because a listing can see the old one both before and after it is moved.
+        await recovering.WaitForLogAsync("booted member", from: earlierLog);
         recovering.Kill();
         intact.Kill();
 
