@@ -205,7 +205,7 @@ sealed partial class ApiWorkload : IAsyncDisposable
     /// <summary>A socket stays in the network namespace of the thread that created it.</summary>
     static Socket CreateSocketInHostNetwork()
     {
-        using var network = File.OpenHandle("/run/netns/kubeadm-hub");
+        using var network = File.OpenHandle($"/run/netns/{KubeadmHosts.Name}-hub");
         Socket? socket = null;
         var thread = new Thread(() =>
             socket =

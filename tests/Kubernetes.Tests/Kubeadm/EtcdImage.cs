@@ -24,7 +24,7 @@ sealed record EtcdImage(string Tag, string Archive)
     {
         var scripts = Path.Combine(Testing.Repository.Root, ".ci");
         var tag = Shell.Run(Path.Combine(scripts, "etcd-tag")).Succeeded().Output.Trim() + suffix;
-        var directory = Path.Combine(Testing.Repository.Root, "out", "kubeadm", name);
+        var directory = Path.Combine(Testing.Repository.Root, "out", KubeadmHosts.Name, name);
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PROGRAMS"] = "made",

@@ -2,12 +2,15 @@ using Xunit;
 
 namespace Kubernetes.Tests;
 
-/// <summary>Runs tests on real kubeadm control plane hosts. Only one set of hosts can exist on a machine.</summary>
+/// <summary>Runs tests on real kubeadm control plane hosts. A process has one set of hosts at a time.</summary>
 [CollectionDefinition(Collection, DisableParallelization = true)]
 public static class KubeadmHosts
 {
     /// <summary>The xunit collection of all test classes that use the hosts.</summary>
     public const string Collection = "Kubeadm";
+
+    /// <summary>Distinguishes the hosts of shards that run at the same time.</summary>
+    internal static string Name => Environment.GetEnvironmentVariable("KUBEADM_NAME") ?? "kubeadm";
 
     internal static string Script => Repository.At("tests/environments/kubeadm/hosts");
 
