@@ -61,6 +61,9 @@ sealed class KubeadmHost(int number)
             await RunAsync($"sed -i 's|^etcd: .*|etcd: {{local: {local}}}|' init.yaml");
         }
         await RunAsync("kubeadm init --config init.yaml --upload-certs");
+        // `kubeadm join` finds etcd through this mirror pod. If the API server rejects the pod because it has not
+        // created the priority classes yet, the kubelet retries only after the join has timed out.
+        await UntilAsync($"kubectl -n kube-system get pod etcd-{Name}");
     }
 
     /// <summary>
