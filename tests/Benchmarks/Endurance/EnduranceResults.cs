@@ -29,6 +29,7 @@ sealed class EnduranceResults(int keys)
             Members: {Members.Count}, with {keys:N0} keys, for {Measured.Duration.TotalMinutes:0.#} minutes.
             Puts: {Describe(Puts!)}. Reads: {Describe(Reads!)}.
             Compactions: {Compactions}. Highest resident memory: {resident >> 20:N0} MiB. Cores in use: {cores:F2}.
+            {GarbageCollection()}
 
             | interval without | longest, ms | above {Goal.TotalMilliseconds} ms | result |
             |---|---|---|---|
@@ -47,6 +48,15 @@ sealed class EnduranceResults(int keys)
         foreach (var stall in listed.OrderBy(stall => stall.Start))
             text.AppendLine(Row(stall));
         return text.ToString();
+    }
+
+    /// <summary>Separates the pauses of the garbage collector from the stalls that the disk causes.</summary>
+    string GarbageCollection()
+    {
+        var intervals = Members.SelectMany(member => member.Samples.Zip(member.Samples.Skip(1))).ToList();
+        var collections = intervals.Sum(interval => interval.Second.FullCollectionsSince(interval.First));
+        var longest = intervals.Max(interval => interval.Second.GcPauseMsSince(interval.First));
+        return $"Generation 2 collections: {collections:F0}. Most GC pause time in one second: {longest:F0} ms.";
     }
 
     string Row(Period stall) =>

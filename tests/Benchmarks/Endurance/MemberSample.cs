@@ -38,9 +38,13 @@ sealed class MemberSample
 
     /// <summary>Describes what happened since an earlier sample. Histograms give only an upper bound.</summary>
     public string Since(MemberSample before) =>
-        $"GC {Growth(before, GcPause, 0) * 1000:F0} ms in {Growth(before, Collections, 0):F0}"
-        + $" ({Growth(before, Collections, 2):F0} gen 2), fsync ≤ {Slowest(before, WalSync) * 1000:F0},"
+        $"GC {GcPauseMsSince(before):F0} ms in {Growth(before, Collections, 0):F0}"
+        + $" ({FullCollectionsSince(before):F0} gen 2), fsync ≤ {Slowest(before, WalSync) * 1000:F0},"
         + $" apply ≤ {Slowest(before, Apply) * 1000:F0}, compaction step ≤ {Slowest(before, CompactionStep):F0}";
+
+    public double GcPauseMsSince(MemberSample before) => Growth(before, GcPause, 0) * 1000;
+
+    public double FullCollectionsSince(MemberSample before) => Growth(before, Collections, 2);
 
     double Growth(MemberSample before, string name, double label) =>
         values.GetValueOrDefault((name, label)) - before.values.GetValueOrDefault((name, label));
