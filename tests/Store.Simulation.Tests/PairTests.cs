@@ -5,13 +5,15 @@ namespace Store.Simulation.Tests;
 /// <summary>Simulates replication between two clusters.</summary>
 public sealed class PairTests
 {
+    static readonly int[] Regressions = [694240383, 179479140];
+
     [Theory]
     [InlineData(PairScenario.Switchover)]
     [InlineData(PairScenario.Failover)]
     [InlineData(PairScenario.Move)]
     [AlsoInSoak(Shard.ReplicationSimulation)]
     public void Two_clusters_maintain_all_guarantees_under_faults(PairScenario scenario) =>
-        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150, regressions: 694240383), seed => World.Run(
+        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150, Regressions), seed => World.Run(
                 new()
                 {
                     Seed = seed,

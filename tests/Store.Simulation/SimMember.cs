@@ -34,6 +34,9 @@ sealed class SimMember(World world, NodeId id)
     /// </summary>
     readonly Dictionary<NodeId, bool> snapshotReceivers = [];
 
+    /// <summary>The receivers whose entries were compacted since their latest snapshot, as the limit allows.</summary>
+    readonly HashSet<NodeId> receiversBeyondLimit = [];
+
     /// <summary>The log index of each outgoing snapshot that has been created.</summary>
     readonly Dictionary<NodeId, LogIndex> snapshotIndexes = [];
     Replica? replica;
@@ -298,7 +301,7 @@ sealed class SimMember(World world, NodeId id)
         foreach (var to in effects.SnapshotsNeeded)
             SendSnapshot(to);
         if (effects.CompactLog is { } upTo)
-            Disk.CompactLog(upTo);
+            CompactLog(upTo);
         if (effects.FlushEngine)
             RunAfter(world.DiskDelay(), () => Process(FlushAsRequested));
         if (effects.Published is { } view)
@@ -362,6 +365,7 @@ sealed class SimMember(World world, NodeId id)
             new(index, state.AppliedTerm, state.Config)
         );
         snapshotIndexes[to] = index;
+        receiversBeyondLimit.Remove(to);
         Process(() => Replica.ReportSnapshotCreated(to, index));
         return message;
     }
@@ -390,6 +394,22 @@ sealed class SimMember(World world, NodeId id)
     }
 
     /// <summary>
+    /// Compares each receiver's lag with the limit at the time of the compaction. By the end of the transfer, delayed
+    /// acknowledgments may have reduced the lag, and new entries may have increased it.
+    /// </summary>
+    void CompactLog(LogIndex upTo)
+    {
+        Disk.CompactLog(upTo);
+        foreach (var follower in Replica.Status.Followers.Where(other => snapshotIndexes.ContainsKey(other.Id)))
+        {
+            var held = LogIndex.Max(snapshotIndexes[follower.Id], follower.Match);
+            var bytes = issued.Values.Where(entry => entry.Index > held).Sum(entry => (long)entry.SizeBytes);
+            if (upTo > held && bytes > world.LaggingFollowerLogBytes)
+                receiversBeyondLimit.Add(follower.Id);
+        }
+    }
+
+    /// <summary>
     /// Checks that the log still contains the entries written since the snapshot. Otherwise the follower would need
     /// another snapshot and, under load, might never catch up.
     /// </summary>
@@ -398,8 +418,7 @@ sealed class SimMember(World world, NodeId id)
         var status = Replica.Status;
         if (status.Followers.FirstOrDefault(other => other.Id == to) is not { } follower)
             return;
-        var bytes = issued.Values.Where(entry => entry.Index >= follower.Next).Sum(entry => (long)entry.SizeBytes);
-        if (follower.Next < status.FirstIndex && bytes <= world.LaggingFollowerLogBytes)
+        if (follower.Next < status.FirstIndex && !receiversBeyondLimit.Contains(to))
             throw new SimulationFailureException(
                 $"{id} compacted its log up to index {status.FirstIndex} while {to}, which needs index {follower.Next},"
                     + $" was receiving a snapshot"
