@@ -35,12 +35,13 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
         await root.Random.DelayAsync(1, 2);
     }
 
+    /// <param name="last">The last revision outside tenants. The tenants' last writes can be later.</param>
     public async Task RunAsync(long last)
     {
-        await WaitForBackupAsync(cluster, last);
+        var writes = History.Calls.Where(call => call.ChangedKeys && call.Revision > first).ToList();
+        await WaitForBackupAsync(cluster, writes.Select(write => write.Revision).Append(last).Max());
         foreach (var host in cluster.Hosts)
             host.Agent.Kill();
-        var writes = History.Calls.Where(call => call.ChangedKeys && call.Revision > first).ToList();
         var gaps = PossibleGaps(writes);
         var revisions = writes.Select(write => write.Revision).Where(revision => IsBackedUp(revision, revision));
         foreach (var revision in random.Shuffled(revisions).Take(2).Append(last))
