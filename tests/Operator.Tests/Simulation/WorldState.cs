@@ -115,6 +115,8 @@ static class WorldState
                 RemoveBootstrapFlags(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
                 RemoveStorageCondition(item);
+            if (KeepsEarlierAttributesClass(simulation, name))
+                Strip(item, ["volumeAttributesClassName"]);
             lines[name] = Sorted(item);
         }
 
@@ -142,6 +144,17 @@ static class WorldState
             new JsonObject(named.Select(line => KeyValuePair.Create(line.Key, line.Value))).ToJsonString(Indented)
         );
     }
+
+    /// <summary>
+    /// Returns whether the object may have the VolumeAttributesClass of an earlier spec. The PVC template of a
+    /// StatefulSet is immutable, and the class of a PVC can be replaced but not removed.
+    /// </summary>
+    static bool KeepsEarlierAttributesClass(Simulation simulation, string name) =>
+        name.StartsWith("statefulsets/", StringComparison.Ordinal)
+        || (
+            name.StartsWith("persistentvolumeclaims/", StringComparison.Ordinal)
+            && simulation.Cluster(Scenario.Cluster).Spec.Storage.VolumeAttributesClassName is null
+        );
 
     /// <summary>
     /// Returns whether the object is the Secret of a Certificate that was deleted with its StoreCluster.
