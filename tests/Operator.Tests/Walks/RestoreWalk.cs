@@ -374,8 +374,8 @@ sealed class RestoreWalk : IWalk
     bool RepairAll()
     {
         var before = Text(Cluster.Spec);
-        foreach (var bucket in Buckets)
-            simulation.Store.Backups.Buckets.Add(bucket);
+        var wasBucketMissing = !simulation.Store.Backups.Buckets.IsSupersetOf(Buckets);
+        simulation.Store.Backups.Buckets.UnionWith(Buckets);
         var failing = Restores
             .Where(restore =>
                 restore.Status is { Phase: StoreRestoreStatus.Restoring }
@@ -420,7 +420,7 @@ sealed class RestoreWalk : IWalk
                 TimeSpan.FromMinutes(10),
                 Describe
             );
-        return waiting || Text(Cluster.Spec) != before;
+        return waiting || wasBucketMissing || Text(Cluster.Spec) != before;
     }
 
     /// <summary>Asserts that the cluster is serving and has exactly the PVCs that it needs.</summary>
