@@ -32,9 +32,10 @@ public static class UserInput
     {
         if (parsed.GetValue(Vocabulary.Yes))
             return true;
-        var output = parsed.InvocationConfiguration.Output;
-        output.Write($"{question} [y/N] ");
-        output.Flush();
+        // Standard output may be JSON or redirected, so it cannot carry the prompt.
+        var error = parsed.InvocationConfiguration.Error;
+        error.Write($"{question} [y/N] ");
+        error.Flush();
         return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 }

@@ -70,17 +70,18 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             "~ a/db/pool  written TIME (4)   200 -> 20\n+ a/db/url   deleted TIME (5)   http://db\nRestores 1, changes"
             + " 1, keeps 1 newer key (a/new; --delete-new removes it).\nTo undo only the deletion: store revert"
             + " 5\n";
+        const string prompt = "Apply these changes as one revision? [y/N] ";
         Assert.Equal(plan, await RunAsync("restore", "a/", "--at", "3", "--dry-run"));
         foreach (var response in new[] { "", "n\n", "\n" })
-            Assert.Equal(
-                plan + "Apply these changes as one revision? [y/N] Nothing was written.\n",
-                await RunAsync(response, exitCode: 1, "restore", "a/", "--at", "3")
-            );
+            Assert.Equal((1, plan + "Nothing was written.\n", prompt), await RestoreAsync(response));
         Assert.Equal(6, (await store.GetAsync("a", store.Root)).Header.Revision);
-        Assert.Equal(
-            plan + "Apply these changes as one revision? [y/N] Wrote revision 7. To undo: store revert 7\n",
-            await RunAsync("y\n", exitCode: 0, "restore", "a/", "--at", "3")
-        );
+        Assert.Equal((0, plan + "Wrote revision 7. To undo: store revert 7\n", prompt), await RestoreAsync("y\n"));
+
+        async Task<(int ExitCode, string Output, string Error)> RestoreAsync(string response)
+        {
+            var (code, output, error) = await RunProcessAsync(response, ["restore", "a/", "--at", "3"]);
+            return (code, Time().Replace(output, "TIME"), error);
+        }
     }
 
     [Fact]
@@ -420,12 +421,10 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             cancellationToken: Token
         );
 
-    Task<string> RunAsync(params string[] arguments) => RunAsync("", exitCode: 0, arguments);
-
-    async Task<string> RunAsync(string input, int exitCode, params string[] arguments)
+    async Task<string> RunAsync(params string[] arguments)
     {
-        var (code, output, error) = await RunProcessAsync(input, arguments);
-        Assert.Equal(("", exitCode), (error, code));
+        var (code, output, error) = await RunProcessAsync("", arguments);
+        Assert.Equal(("", 0), (error, code));
         return Time().Replace(output, "TIME");
     }
 
