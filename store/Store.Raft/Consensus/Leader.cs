@@ -27,6 +27,13 @@ sealed class Leader : Role
     /// different terms could have non-overlapping quorums.
     /// </summary>
     LogIndex pendingConfig;
+
+    /// <summary>
+    /// The index of the membership change in the log that this member has not applied, or <c>null</c>. There is at most
+    /// one, because a change is proposed only after the previous one is committed, and a candidate has applied every
+    /// committed change.
+    /// </summary>
+    LogIndex? unappliedChange;
     NodeId transferTarget;
 
     /// <summary>
@@ -51,6 +58,11 @@ sealed class Leader : Role
         replicator = new(node);
         noOpIndex = node.Log.LastIndex.Next;
         pendingConfig = noOpIndex;
+        for (var index = node.Commit.Next; index < noOpIndex; index = index.Next)
+        {
+            if (node.Log[index].ChangesMembership)
+                unappliedChange = index;
+        }
     }
 
     public override RaftRole Kind => RaftRole.Leader;
@@ -150,7 +162,10 @@ sealed class Leader : Role
         {
             var entry = new Entry(Node.Term, Node.Log.LastIndex.Next, entries[i].Kind, entries[i].Data);
             if (ChangesMembership(entries[i]))
+            {
                 pendingConfig = entry.Index;
+                unappliedChange = entry.Index;
+            }
             Node.Log.Append(entry);
         }
         needsFlush = true;
@@ -211,6 +226,14 @@ sealed class Leader : Role
         AdvanceCommit();
     }
 
+    public override void Applied()
+    {
+        if (unappliedChange is not { } change || change > Node.AppliedIndex)
+            return;
+        unappliedChange = null;
+        AdvanceCommit();
+    }
+
     public override void ConfigChanged()
     {
         if (!Node.Config.Voters.Contains(Node.Id))
@@ -225,8 +248,7 @@ sealed class Leader : Role
         replicator.Configure();
         if (replicator.Find(transferTarget) is not { IsLearner: false })
             AbortTransfer();
-        // The quorum may now be smaller, so pending entries and reads may already have enough acknowledgments.
-        AdvanceCommit();
+        // The quorum may now be smaller, so pending reads may already have enough acknowledgments.
         CompleteReads();
         needsFlush = true;
     }
@@ -312,12 +334,17 @@ sealed class Leader : Role
     /// Advances the commit index. Only entries from the current term are committed by counting replicas; earlier
     /// entries are committed indirectly (Raft §5.4.2, figure 8).
     /// </summary>
+    /// <remarks>
+    /// The entries after a membership change wait until it is applied, so that a quorum of the new configuration
+    /// commits them. Recovery from log loss depends on this. Otherwise, in the cluster {1, 2, 3}, members 2 and 3 could
+    /// commit an entry that follows the removal of member 2, and the log of member 3 would be the only remaining copy.
+    /// </remarks>
     void AdvanceCommit()
     {
         var match = replicator.QuorumMatch();
         if (match <= Node.Commit || (Node.Log.TermAt(match) != Node.Term && !Node.Options.InjectOldTermCommitBug))
             return;
-        Node.CommitTo(match);
+        Node.CommitTo(LogIndex.Min(match, unappliedChange ?? match));
         needsFlush = true;
     }
 

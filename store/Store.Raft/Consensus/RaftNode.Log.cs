@@ -2,6 +2,7 @@ using Store.Raft.Hosting;
 using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Messages;
+using Store.Raft.Recovery;
 
 namespace Store.Raft.Consensus;
 
@@ -108,7 +109,7 @@ public sealed partial class RaftNode
     public void ReplaceState(Message.InstallSnapshot install)
     {
         var snapshot = install.Snapshot;
-        if (role.Kind == RaftRole.Leader || recoveryRound is not null || snapshot.Index < AppliedIndex)
+        if (role.Kind == RaftRole.Leader || Recovery == RecoveryPhase.WaitingForQuorum || snapshot.Index < AppliedIndex)
             return;
         if (snapshot.Index > Commit)
             HandleSnapshot(install);

@@ -25,8 +25,8 @@ namespace Store.Raft.Consensus;
 public sealed partial class RaftNode
 {
     /// <summary>
-    /// The current round of recovery requests. It is set during the first two steps of recovery, during which all other
-    /// messages are ignored.
+    /// The current round of recovery requests. It is set throughout the recovery, because the last round stays open in
+    /// the third step. During the first two steps, all other messages are ignored.
     /// </summary>
     RecoveryRound? recoveryRound;
 
@@ -42,9 +42,9 @@ public sealed partial class RaftNode
     NodeId lastSender;
 
     public RecoveryPhase Recovery =>
-        recoveryRound is not null ? RecoveryPhase.WaitingForQuorum
-        : floor is not null ? RecoveryPhase.CatchingUp
-        : RecoveryPhase.None;
+        recoveryRound is null ? RecoveryPhase.None
+        : floor is null ? RecoveryPhase.WaitingForQuorum
+        : RecoveryPhase.CatchingUp;
 
     void BeginRecovery()
     {
@@ -61,12 +61,12 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Sends the recovery requests. They are repeated on every tick, even to members that have already responded,
-    /// because their configuration may change.
+    /// Sends the recovery requests. They are repeated on every tick without a leader, even to members that have already
+    /// responded, because their configuration may change.
     /// </summary>
     void SendRecoveryRequests()
     {
-        if (recoveryRound is null)
+        if (recoveryRound is null || role.HasLeaderContact)
             return;
         foreach (
             var member in Config.Voters.Union(recoveryRound.ReportedVoters).Add(lastSender).Except([Id, NodeId.None])
@@ -86,10 +86,24 @@ public sealed partial class RaftNode
         else if (Term < current.Fence)
             BeginRecoveryRound(Term.Next, current.Fence);
         else
-        {
-            recoveryRound = null;
             floor = end;
-        }
+        FinishRecoveryIfCaughtUp();
+    }
+
+    /// <summary>
+    /// Lowers the floor if later responses to the last round allow it. Every result of that round covers the committed
+    /// entries, but the first one may also include uncommitted entries that no remaining voter has:
+    /// <list type="number">
+    /// <item>In the cluster {1, 2, 3}, leader 2 appends its own removal, then entries that reach no follower.</item>
+    /// <item>Member 3 recovers before the others apply the removal, so its floor is the end of member 2's log.</item>
+    /// <item>Member 2 applies the removal and can no longer campaign. Member 1 needs the vote of member 3.</item>
+    /// </list>
+    /// </summary>
+    void LowerFloor(Message.RecoveryReply reply)
+    {
+        if (floor is not { } current || recoveryRound?.Record(reply) is not { } end || end.Covers(current))
+            return;
+        floor = end;
         FinishRecoveryIfCaughtUp();
     }
 
@@ -98,6 +112,7 @@ public sealed partial class RaftNode
         if (floor is { } end && Log.TermAt(Disk.Stable) is { } term && new LogEnd(term, Disk.Stable).Covers(end))
         {
             Disk.Recovering = false;
+            recoveryRound = null;
             floor = null;
         }
     }

@@ -93,7 +93,7 @@ public sealed partial class RaftNode
     {
         if (message.To != Id || (message.Term > Term && message.Term.Value - Term.Value > MaxTermsAhead))
             return;
-        if (recoveryRound is not null)
+        if (recoveryRound is not null && floor is null)
         {
             StepInRecoveryRound(recoveryRound, message);
             return;
@@ -118,7 +118,8 @@ public sealed partial class RaftNode
             case Message.RecoveryRequest request:
                 OnRecoveryRequest(request);
                 return;
-            case Message.RecoveryReply:
+            case Message.RecoveryReply reply:
+                LowerFloor(reply);
                 return;
             // A committed entry is valid in every term.
             case Message.PreVoteReply reply:
@@ -172,6 +173,7 @@ public sealed partial class RaftNode
     {
         Invariant.Require(index >= AppliedIndex && index <= applyingIndex);
         AppliedIndex = index;
+        role.Applied();
     }
 
     /// <summary>

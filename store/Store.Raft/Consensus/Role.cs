@@ -61,6 +61,7 @@ abstract class Role(RaftNode node)
     /// <summary>Whether the current term must not be revealed to other members yet.</summary>
     public virtual bool HidesTerm => false;
 
+    /// <summary>Called when the applied index has advanced.</summary>
     public virtual void Applied() { }
 
     public virtual void ConfigChanged() { }

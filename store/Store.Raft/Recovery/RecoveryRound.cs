@@ -27,7 +27,7 @@ sealed class RecoveryRound(ulong nonce, Term term, Term fence)
     public Message.RecoveryRequest Request(NodeId from, NodeId to) => new(from, to, term, nonce);
 
     /// <summary>
-    /// Records a response. Returns the last position of a responder's log that contains every committed entry, or
+    /// Records a response. Returns the earliest end of a responder's log that contains every committed entry, or
     /// <c>null</c> if no such log is known yet.
     /// </summary>
     /// <remarks>
@@ -39,7 +39,7 @@ sealed class RecoveryRound(ulong nonce, Term term, Term fence)
         if (reply.Nonce != nonce)
             return null;
         replies[reply.From] = reply;
-        return replies.Values.FirstOrDefault(CouldBeElected)?.End;
+        return replies.Values.Where(CouldBeElected).MinBy(each => (each.End.Term.Value, each.End.Index.Value))?.End;
     }
 
     bool CouldBeElected(Message.RecoveryReply candidate)

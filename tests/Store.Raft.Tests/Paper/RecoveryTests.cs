@@ -203,6 +203,56 @@ public sealed class RecoveryTests
         Assert.Distinct(leaders.Select(s => s.Term));
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void A_floor_that_only_a_removed_member_covers_does_not_prevent_an_election(int removed, int remaining)
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(removed);
+        cluster.Propose(removed, "acknowledged");
+        cluster.Stabilize();
+        // The leader is reelected in the fence term, 3, before the last round of the recovery reaches it.
+        cluster.LoseLog(3);
+        Exchange(cluster, message => message is not Message.RecoveryRequest { Term.Value: 3 });
+        cluster[removed].Node.Propose([TestCluster.Change(ConfigChangeKind.Remove, removed)]);
+        Exchange(cluster, message => message is Message.AppendEntries);
+        cluster.Propose(removed, "only on the leader");
+        Exchange(cluster, message => message is Message.RecoveryRequest or Message.RecoveryReply);
+        Assert.Equal(RecoveryPhase.CatchingUp, cluster[3].Node.Recovery);
+
+        Exchange(cluster, message => message is Message.AppendAccepted or Message.Heartbeat);
+        Assert.Equal(2, cluster[remaining].Node.Status.Config.Voters.Count);
+        cluster.InFlight.Clear();
+        cluster.Isolate(removed);
+        cluster.Tick(60);
+        AssertRecovered(cluster, 3);
+    }
+
+    /// <summary>
+    /// Member 3 recovers from member 1 alone, because they are the only voters. Members 2 and 3 therefore must not have
+    /// committed an entry that follows the removal of member 2.
+    /// </summary>
+    [Fact]
+    public void An_entry_that_follows_a_removal_survives_a_log_loss_once_it_is_applied()
+    {
+        var cluster = new TestCluster(3);
+        cluster.Elect(2);
+        cluster[2].Node.Propose([TestCluster.Change(ConfigChangeKind.Remove, 2)]);
+        Exchange(cluster, message => message is Message.AppendEntries);
+        cluster.Propose(2, "after the removal");
+        Exchange(cluster, message => message is Message.AppendEntries { To.Value: 3 });
+        Exchange(cluster, message => message is Message.AppendAccepted or Message.Heartbeat { To.Value: 1 });
+        Assert.Equal(2, cluster[1].Node.Status.Config.Voters.Count);
+
+        cluster.InFlight.Clear();
+        cluster.Isolate(2);
+        cluster.LoseLog(3);
+        cluster.Tick(60);
+        Assert.Same(cluster[1], cluster.Leader);
+        Assert.Equal(cluster[2].AppliedCommands, cluster[1].AppliedCommands);
+    }
+
     [Fact]
     public void A_log_loss_that_only_the_leader_can_detect_starts_a_recovery()
     {

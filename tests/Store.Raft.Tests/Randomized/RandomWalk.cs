@@ -1,4 +1,5 @@
 using Store.Raft.Hosting;
+using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Recovery;
 
@@ -19,7 +20,7 @@ sealed class RandomWalk
     readonly List<(int Weight, Action Act)> actions;
     readonly int weights;
     int commands;
-    bool hasRemoved;
+    LogEnd? lastRemoval;
 
     public RandomWalk(int seed)
     {
@@ -105,15 +106,21 @@ sealed class RandomWalk
     void Crash() => cluster.Restart(RandomMember().Id, written: random.Next(3));
 
     /// <summary>
-    /// Discards a random member's log if the remaining members still form a quorum in every configuration so far. Only
-    /// one member recovers from log loss at a time.
+    /// Discards a random member's log, unless another member is recovering or has not applied the last removal. In the
+    /// latter case, the removed member may have the only other copy of a committed entry, and the recovery must wait.
     /// </summary>
     void LoseLog()
     {
         var members = cluster.Members.Values;
-        if (!hasRemoved && !members.Any(m => m.Disk.HardState.Recovering || m.Node.Recovery != RecoveryPhase.None))
-            cluster.LoseLog((int)RandomMember().Id.Value);
+        if (members.Any(m => m.Disk.HardState.Recovering || m.Node.Recovery != RecoveryPhase.None))
+            return;
+        var victim = RandomMember();
+        if (members.All(member => member == victim || HasAppliedLastRemoval(member)))
+            cluster.LoseLog((int)victim.Id.Value);
     }
+
+    bool HasAppliedLastRemoval(TestMember member) =>
+        lastRemoval is null || member.Applied.Any(entry => new LogEnd(entry.Term, entry.Index) == lastRemoval);
 
     void Cut()
     {
@@ -155,13 +162,9 @@ sealed class RandomWalk
                 leader.Node.Propose([TestCluster.Change(ConfigChangeKind.Promote, (int)config.Learners[0].Value)]);
                 break;
             case 2 when config.Voters.Count > 2:
-                hasRemoved = true;
-                leader.Node.Propose([
-                    TestCluster.Change(
-                        ConfigChangeKind.Remove,
-                        (int)config.Voters[random.Next(config.Voters.Count)].Value
-                    ),
-                ]);
+                var removed = (int)config.Voters[random.Next(config.Voters.Count)].Value;
+                if (leader.Node.Propose([TestCluster.Change(ConfigChangeKind.Remove, removed)]) == ProposeError.None)
+                    lastRemoval = new LogEnd(leader.Node.Status.LastTerm, leader.Node.Status.LastIndex);
                 break;
             case 3:
                 leader.Node.Propose([

@@ -7,7 +7,7 @@ public sealed class RandomizedClusterTests
     [Fact]
     public void Raft_safety_holds_under_message_loss_reordering_crashes_and_membership_changes()
     {
-        var seeds = Seeds.For(fixedCount: 150, newCount: 250, soakCount: 4_000, regressions: 147886937);
+        var seeds = Seeds.For(fixedCount: 150, newCount: 250, soakCount: 4_000, regressions: [147886937, 179481611]);
         var committed = 0;
         Seeds.Run(seeds, seed =>
         {
