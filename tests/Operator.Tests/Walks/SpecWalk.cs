@@ -329,20 +329,29 @@ sealed class SpecWalk : IWalk
                     + $" writes"
             )
         );
-        AssertConverged(spec);
+        if (spec.Update.Windows is not null && IsBlockedBy(Reason.OutsideUpdateWindow))
+            RemoveUpdateWindows();
+        else
+            AssertConverged(spec);
+    }
+
+    bool IsBlockedBy(params Reason[] reasons) =>
+        simulation.Cluster(Scenario.Cluster).Status?.Blocked?.Any(blocked => blocked.Reason.IsAnyOf(reasons)) == true;
+
+    /// <summary>Releases a pending update, which would otherwise wait for up to a day, as a user does.</summary>
+    void RemoveUpdateWindows()
+    {
+        Log("an update is pending, so spec.update.windows is removed");
+        spec = (JsonObject)spec!.DeepClone();
+        spec["update"]!.AsObject().Remove("windows");
+        previousSpecs.Add(spec);
+        simulation.Apply(Scenario.Cluster, CrdAdmission.WithDefaults(spec));
+        WaitAndVerify();
     }
 
     /// <summary>Returns whether the operator is only waiting for time to pass.</summary>
     bool IsWaiting(StoreClusterSpec spec) =>
-        simulation
-            .Cluster(Scenario.Cluster)
-            .Status?.Blocked?.Any(blocked =>
-                blocked.Reason.IsAnyOf(
-                    RolloutReasons.WaitingMinReady,
-                    Reason.MemberNotReady,
-                    MembershipReasons.FailoverDelay
-                )
-            ) == true
+        IsBlockedBy(RolloutReasons.WaitingMinReady, Reason.MemberNotReady, MembershipReasons.FailoverDelay)
         || (
             simulation.Cluster(Scenario.Cluster).Status?.Tls?.ClientRotation is not null
             && spec.Tls.CAOverlapSeconds <= OverlapSeconds
