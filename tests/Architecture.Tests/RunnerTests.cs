@@ -57,6 +57,10 @@ public sealed class RunnerTests : IDisposable
         File.WriteAllText(Path.Combine(store, "Program.cs"), "one");
         var first = Seeds.Derive(reports.FullName);
         File.WriteAllText(Path.Combine(store, "README.md"), "text");
+        File.WriteAllText(
+            Path.Combine(reports.CreateSubdirectory("store/docs/images").FullName, "chart.svg"),
+            "<svg/>"
+        );
         Assert.Equal(first, Seeds.Derive(reports.FullName));
         File.WriteAllText(Path.Combine(store, "Program.cs"), "two");
         Assert.NotEqual(first, Seeds.Derive(reports.FullName));

@@ -72,8 +72,9 @@ public static class Seeds
         var files =
             from directory in new[] { "store", "operator" }
             from file in Repository.SourceFiles("*", Path.Combine(root, directory))
-            where !file.EndsWith(".md", StringComparison.Ordinal)
-            select Path.GetRelativePath(root, file);
+            let path = Path.GetRelativePath(root, file)
+            where !path.EndsWith(".md", StringComparison.Ordinal) && path.Split('/') is not [_, "docs", ..]
+            select path;
         foreach (var file in files.Order(StringComparer.Ordinal))
         {
             hash.AppendData(Encoding.UTF8.GetBytes(file));
