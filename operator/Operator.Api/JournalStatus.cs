@@ -46,6 +46,13 @@ public sealed record JournalStatus
     [Doc("The highest member number that has been assigned. Numbers are never reused.")]
     public int? MemberHighWater { get; init; }
 
+    [JsonPropertyName("revisionHighWater")]
+    [Doc(
+        "The highest revision that the cluster is known to have reached, rounded down to a multiple of 100 million. A"
+            + " restore starts above it even if no member responds."
+    )]
+    public long? RevisionHighWater { get; init; }
+
     [JsonPropertyName("operation")]
     [Doc(
         "The membership change in progress. It is recorded before its first step, so that a new operator pod can resume"

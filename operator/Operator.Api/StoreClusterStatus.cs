@@ -200,6 +200,14 @@ public sealed record StoreClusterStatus
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { MemberHighWater = value });
     }
 
+    /// <inheritdoc cref="JournalStatus.RevisionHighWater"/>
+    [JsonIgnore]
+    public long? RevisionHighWater
+    {
+        get => Journal?.RevisionHighWater;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { RevisionHighWater = value });
+    }
+
     /// <inheritdoc cref="JournalStatus.Operation"/>
     [JsonIgnore]
     public OperationStatus? Operation

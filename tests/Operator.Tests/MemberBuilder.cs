@@ -28,6 +28,7 @@ sealed class MemberBuilder(int number)
     public string ClusterId { get; set; } = "cafe";
     public int Leader { get; set; } = 1;
     public ulong Applied { get; set; } = 5000;
+    public long Revision { get; set; }
     public string Version { get; set; } = "3.6.0";
     public V1ContainerState? Container { get; set; }
     public bool? Started { get; set; }
@@ -109,7 +110,10 @@ sealed class MemberBuilder(int number)
     }
 
     public MemberReport Report() =>
-        new((ulong)Number, ClusterId, (ulong)Leader, IsLearner, Version, Applied, Applied, Term: 2);
+        new((ulong)Number, ClusterId, (ulong)Leader, IsLearner, Version, Applied, Applied, Term: 2)
+        {
+            Revision = Revision,
+        };
 
     public V1StatefulSet Set(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {

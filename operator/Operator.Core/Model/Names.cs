@@ -138,6 +138,9 @@ public static class Annotations
     /// <summary>The PVC annotation that contains the store's cluster ID once the cluster is bootstrapped.</summary>
     public const string ClusterId = "storecluster.io/cluster-id";
 
+    /// <summary>The PVC annotation that contains a revision that the cluster has reached.</summary>
+    public const string RevisionHighWater = "storecluster.io/revision-high-water";
+
     /// <summary>
     /// The StoreCluster annotation with which a user confirms that clients no longer depend on a client CA. Its value
     /// is the key ID of that CA.

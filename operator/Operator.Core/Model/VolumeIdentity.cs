@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -45,6 +46,9 @@ public sealed record VolumeIdentity(
     /// </summary>
     public const string Repaired = "Repaired";
 
+    /// <inheritdoc cref="JournalStatus.RevisionHighWater"/>
+    public long? RevisionHighWater { get; init; }
+
     /// <summary>
     /// Whether the member's removal is complete. The cluster never resumes from the volume of a removed member.
     /// </summary>
@@ -58,7 +62,10 @@ public sealed record VolumeIdentity(
             cluster.Status?.ClusterId,
             cluster.Status?.Bootstrap,
             Removed: null
-        );
+        )
+        {
+            RevisionHighWater = cluster.Status?.RevisionHighWater,
+        };
 
     /// <summary>
     /// Reads the identity of a PVC. Returns <c>null</c> if the PVC lacks the annotations, for example because a user
@@ -73,16 +80,18 @@ public sealed record VolumeIdentity(
                 claim.GetAnnotation(Annotations.Bootstrap),
                 claim.GetAnnotation(Annotations.Removed)
             )
+            {
+                RevisionHighWater = NumberOf<long>(claim, Annotations.RevisionHighWater),
+            }
             : null;
 
     internal static int? IncarnationOf(IKubernetesObject<V1ObjectMeta> item) =>
-        int.TryParse(
-            item.GetAnnotation(Annotations.Incarnation),
-            NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out var incarnation
-        )
-            ? incarnation
+        NumberOf<int>(item, Annotations.Incarnation);
+
+    static T? NumberOf<T>(IKubernetesObject<V1ObjectMeta> item, string annotation)
+        where T : struct, IBinaryInteger<T> =>
+        T.TryParse(item.GetAnnotation(annotation), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
             : null;
 
     public bool Matches(V1PersistentVolumeClaim claim) => Of(claim) == this;
@@ -96,5 +105,6 @@ public sealed record VolumeIdentity(
             [Annotations.ClusterId] = ClusterId,
             [Annotations.Bootstrap] = Bootstrap,
             [Annotations.Removed] = Removed,
+            [Annotations.RevisionHighWater] = RevisionHighWater?.ToString(CultureInfo.InvariantCulture),
         };
 }

@@ -1,6 +1,5 @@
 using k8s.Models;
 using Operator.Api;
-using Operator.Core.Bootstrap;
 using Operator.Core.Model;
 using Operator.Core.Workload;
 
@@ -13,10 +12,9 @@ namespace Operator.Core.Restore;
 /// <remarks>
 /// 1. A StoreRestore has been confirmed and its safety backup is complete. The UID of the StoreRestore is recorded in
 ///    the status as the new cluster token. The status also records the new incarnation, the restore source, and the
-/// revision
-///    that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to the new
-///    incarnation. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as a quota
-///    rejects that PVC, the old members keep serving.
+///    revision that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to
+///    the new incarnation. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as
+///    a quota rejects that PVC, the old members keep serving.
 /// 2. The StatefulSets of all members with numbers up to <see cref="InPlaceRestoreStatus.RetiredThrough"/> are deleted,
 ///    and the operator waits for their pods to terminate. This ensures that no client can write to the old cluster once
 ///    the new cluster is running behind the same Services.
@@ -227,9 +225,9 @@ static class RestoreRules
     }
 
     /// <summary>
-    /// Returns the highest revision among the voters' median, the backups and any earlier restore. The actual revision
-    /// may be higher, because some members lag and writes continue until the last member stops. The restore allows for
-    /// that difference by increasing the revision by one billion.
+    /// Returns the highest revision among the voters' median, the backups and the high-water mark. The actual
+    /// revision may be higher, because some members lag and writes continue until the last member stops. The restore
+    /// allows for that difference by increasing the revision by one billion.
     /// </summary>
     static long HighestRevision(ClusterView view, StoreRestoreStatus approved) =>
         new[]
@@ -237,6 +235,6 @@ static class RestoreRules
             Median.Of(view.Reports.Values.Where(report => !report.Learner).Select(report => report.Revision)),
             view.Status.Backup?.RecoverableRevision ?? 0,
             approved.CurrentRevision ?? 0,
-            view.Status.InPlaceRestore is { } former ? former.AboveRevision + RestoreContainer.RevisionBump : 0,
+            RevisionHighWater.Recorded(view),
         }.Max();
 }

@@ -4,6 +4,7 @@ using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Network;
 using Operator.Core.Replication;
+using Operator.Core.Restore;
 
 namespace Operator.Core.Status;
 
@@ -53,6 +54,7 @@ public static class StatusReport
                 view.Reports.Count == 0
                     ? view.Status.Term
                     : Median.Of(view.Reports.Values.Select(report => (long)report.Term)),
+            RevisionHighWater = RevisionHighWater.Next(diagnosis),
             Leader = diagnosis.Leader?.Name.ToString(),
             Version = version,
             Members =

@@ -67,6 +67,7 @@ static class WorldState
     static readonly HashSet<string> History = new(StringComparer.Ordinal)
     {
         "memberHighWater",
+        Annotations.RevisionHighWater,
         "removedMembers",
         "node",
         "nodeName",
