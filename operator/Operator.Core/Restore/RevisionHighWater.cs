@@ -29,8 +29,7 @@ static class RevisionHighWater
     }
 
     /// <summary>
-    /// Returns the highest revision that is known without asking a member, from the status, the PVCs and the previous
-    /// restore.
+    /// Returns the highest revision that the status, the PVCs or the previous restore have recorded.
     /// </summary>
     public static long Recorded(ClusterView view) =>
         view.Claims.Select(claim => VolumeIdentity.Of(claim)?.RevisionHighWater)
