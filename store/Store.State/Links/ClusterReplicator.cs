@@ -95,6 +95,44 @@ sealed class ClusterReplicator(
         foreach (var tenant in auth.View.Tenants.All)
             if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)
                 RollBack(tenant, visible, index);
+        var tenants = auth.View.Tenants;
+        for (var id = tenants.Catalog.LastId; id > 0; id--)
+            if (
+                tenants.Find(id) is null
+                && IndexReader.Count(store.Reader.Root, tenants.KeysOf(id).Range, store.Revision) > 0
+            )
+                ResumeDeletion(id, index);
+    }
+
+    /// <summary>
+    /// Gives an owner to the keys of a tenant whose removal was replicated, although the deletion of its keys was not.
+    /// The leader's deletion job then deletes them. The owner gets a new name, because the tenant's name may have been
+    /// reused. It has no users, so its lease mask only has to be valid.
+    /// </summary>
+    void ResumeDeletion(uint id, LogIndex index)
+    {
+        var name = $"deleted-{id}";
+        while (auth.View.Tenants.Find(name) is not null || auth.View.Roles.ContainsKey(Tenant.RolePrefix + name))
+            name += "_";
+        auth.AddRole(Tenant.RolePrefix + name);
+        var tenant = new Tenant(
+            new()
+            {
+                Id = id,
+                Name = name,
+                LeaseMask = 1,
+                CreatedRevision = store.Revision,
+                Since = auth.View.Revision + 1,
+                Operation = new()
+                {
+                    State = TenantState.Deleting,
+                    Id = index.Value,
+                    StartRevision = store.Revision,
+                },
+            }
+        );
+        auth.SaveTenant(tenant);
+        usage.Measure(tenant, store.Reader.Root, leaseTable);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.Protocol.Tenants;
 using Store.State.Engine;
 using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
@@ -134,6 +135,51 @@ public sealed class StandbyStateTests
         Assert.Equal(standby.Dump(), new Machine(engine: engine).Dump());
         Assert.Equal([5ul, 9ul], BackendChanges.EpochsOf(chain.Read).Select(epoch => epoch.Id));
         Assert.Equal(2, standby.View.Replication.RevisionBefore(standby.View.Revision, writes: 2).Value);
+    }
+
+    [Fact]
+    public void A_failover_resumes_the_deletion_of_a_tenant_whose_removal_arrived_before_that_of_its_keys()
+    {
+        var source = TenantSteps.Start();
+        source.Run(new() { Incarnation = new() { Value = 5 } });
+        source.Create("shop");
+        source.PutAs("shop", "key");
+        Copy(source);
+        var deletion = new BeginTenantOperation
+        {
+            Name = "shop",
+            State = TenantState.Deleting,
+            WithData = true,
+        };
+        source.Manage(new() { Begin = deletion });
+        FinishDeletion(source, "shop");
+        source.Create("shop", user: "successor");
+        Assert.Equal(StoreError.None, Step(new() { Batch = new() { Auth = Pull(source).Auth } }));
+
+        Assert.Equal(StoreError.None, Run(new() { FailOver = new() { Id = 9 } }));
+
+        standby.Reopen();
+        Assert.Equal((TenantState.Deleting, 1), (standby.Tenant("deleted-1").State, standby.Usage("deleted-1").Keys));
+        var backup = Backup(default);
+        BackendRows.Validate(backup.Read);
+        FinishDeletion(standby, "deleted-1");
+        BackendRows.Validate(Backup(backup.To).Read);
+        Assert.Equal(["shop"], standby.View.Auth.Tenants.All.Select(tenant => tenant.Name));
+        Assert.Equal(source.View.LiveBytes, standby.View.LiveBytes);
+    }
+
+    static void FinishDeletion(Machine machine, string name)
+    {
+        var (id, operation) = (machine.Tenant(name).Id, machine.Tenant(name).Record.Operation.Id);
+        var purge = new TenantBatch
+        {
+            Tenant = id,
+            Operation = operation,
+            Purge = 100,
+        };
+        var end = new EndTenantOperation { Tenant = id, Operation = operation };
+        Assert.Equal(StoreError.None, machine.Manage(new() { Batch = purge }));
+        Assert.Equal(StoreError.None, machine.Manage(new() { End = end }));
     }
 
     static Machine SourceWith(params string[] keys)
