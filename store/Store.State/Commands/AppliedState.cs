@@ -59,7 +59,8 @@ sealed class AppliedState
 
         var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices);
         ReplicatedLeases = leases;
-        Epochs = new EpochRunner(Store, Cluster, Links, leases, standby);
+        var failover = new FailoverRunner(Store, Auth, Tenants, TenantOperations, skipper);
+        Epochs = new EpochRunner(Store, Cluster, Links, leases, failover);
         Fences = new FenceRunner(Store, Auth, Cluster, Links, leases);
         LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Cluster, Links, TenantOperations, definitions, Fences);
         LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Epochs);

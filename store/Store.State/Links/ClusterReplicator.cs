@@ -1,8 +1,5 @@
 using Store.Protocol.Replication;
-using Store.Protocol.Tenants;
-using Store.Raft;
 using Store.State.Auth;
-using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -77,79 +74,6 @@ sealed class ClusterReplicator(
         var fields = change.Fields;
         leases.Require(fields.Lease, fields.Key);
         writer.Replicate(fields, change.IsDelete);
-    }
-
-    /// <summary>
-    /// Starts a history that no client has seen, after a failover. Clients may know revisions that were lost, so the
-    /// revision is raised and compacted, as in a restore.
-    /// </summary>
-    /// <param name="sourceRevision">
-    /// The source's revision at the last contact. It is far ahead if the source has skipped revisions itself.
-    /// </param>
-    public void FailOver(long sourceRevision, LogIndex index)
-    {
-        var replicated = store.Revision;
-        var known = Math.Max(replicated, Math.Min(sourceRevision, Revision.MaxValue));
-        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, Revision.MaxValue));
-        store.RaisePoints(RevisionMap.Uniform(store.Revision));
-        foreach (var tenant in auth.View.Tenants.All)
-            if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)
-                RollBack(tenant, visible, index);
-        var tenants = auth.View.Tenants;
-        for (var id = tenants.Catalog.LastId; id > 0; id--)
-            if (
-                tenants.Find(id) is null
-                && IndexReader.Count(store.Reader.Root, tenants.KeysOf(id).Range, store.Revision) > 0
-            )
-                ResumeDeletion(id, index);
-    }
-
-    /// <summary>
-    /// Gives an owner to the keys of a tenant whose removal was replicated, although the deletion of its keys was not.
-    /// The leader's deletion job then deletes them. The owner gets a new name, because the tenant's name may have been
-    /// reused. It has no users, so its lease mask only has to be valid.
-    /// </summary>
-    void ResumeDeletion(uint id, LogIndex index)
-    {
-        var name = $"deleted-{id}";
-        while (auth.View.Tenants.Find(name) is not null || auth.View.Roles.ContainsKey(Tenant.RolePrefix + name))
-            name += "_";
-        auth.AddRole(Tenant.RolePrefix + name);
-        var tenant = new Tenant(
-            new()
-            {
-                Id = id,
-                Name = name,
-                LeaseMask = 1,
-                CreatedRevision = store.Revision,
-                Since = auth.View.Revision + 1,
-                Operation = new()
-                {
-                    State = TenantState.Deleting,
-                    Id = index.Value,
-                    StartRevision = store.Revision,
-                },
-            }
-        );
-        auth.SaveTenant(tenant);
-        usage.Measure(tenant, store.Reader.Root, leaseTable);
-    }
-
-    /// <summary>
-    /// Fences a tenant whose restore or import had ended at the source, although only some of its changes were
-    /// replicated. The leader's restore job then rolls it back.
-    /// </summary>
-    void RollBack(Tenant tenant, long visible, LogIndex index)
-    {
-        var operation = new TenantOperation
-        {
-            State = visible < store.Floors.HighestIn(tenant.Keys) ? TenantState.Importing : TenantState.Restoring,
-            Id = index.Value,
-            StartRevision = visible,
-            To = new() { Revision = visible, Source = Protocol.History.Source.Store },
-            Failure = "the cluster failed over before a restore or import had been replicated completely",
-        };
-        auth.SaveTenant(tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1)));
     }
 
     void Write(in ReplicatedChange change, bool isCopying)

@@ -12,7 +12,7 @@ sealed class EpochRunner(
     ClusterTable cluster,
     ReplicationTable table,
     LeaseReplicator leases,
-    ClusterReplicator standby
+    FailoverRunner failover
 )
 {
     /// <summary>Promotes the cluster without the source's consent.</summary>
@@ -22,7 +22,7 @@ sealed class EpochRunner(
             return KeyspaceState.OfCluster(table.View).Writes;
         var sourceRevision = table.View.Cluster?.Progress.SourceRevision ?? 0;
         Start(new Epoch(epoch) { Forced = true });
-        standby.FailOver(sourceRevision, index);
+        failover.FailOver(sourceRevision, index);
         return StoreError.None;
     }
 

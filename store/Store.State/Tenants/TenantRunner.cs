@@ -25,15 +25,14 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
     {
         if (!Tenant.IsValidName(request.Name))
             return StoreError.TenantNameInvalid;
-        var role = Tenant.RolePrefix + request.Name;
-        if (Tenants.Find(request.Name) is not null || auth.View.Roles.ContainsKey(role))
+        if (IsTaken(request.Name))
             return StoreError.TenantExists;
         if (CheckReservedKeys() is not StoreError.None and var occupied)
             return occupied;
         if (Check(null, request.Users, request.Endpoint) is not StoreError.None and var error)
             return error;
         Seed(seed);
-        auth.AddRole(role);
+        auth.AddRole(Tenant.RolePrefix + request.Name);
         var tenant = Add(
             new()
             {
@@ -92,19 +91,25 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
     {
         record.Id = checked(Tenants.Catalog.LastId + 1);
         auth.SaveCatalog(new(Tenants.Catalog) { LastId = record.Id });
-        var digest = SHA256.HashData([.. Tenants.Catalog.Seed.Span, .. BigEndian.GetBytes((long)record.Id)]);
-        // The mask preserves the sign, because generated lease IDs must be positive.
-        record.LeaseMask = (BinaryPrimitives.ReadInt64BigEndian(digest) & long.MaxValue) | 1;
-        record.CreatedRevision = store.Revision;
-        record.Since = auth.View.Revision + 1;
-        var tenant = new Tenant(record);
-        auth.SaveTenant(tenant);
-        usage.Measure(tenant, store.Reader.Root, leases);
+        var tenant = Save(record);
         store.DiscountHistory();
         // A role's prefix may have had another owner, whose history the new tenant must not read.
         if (tenant.IsRoleTenant)
             store.RaisePoints(Tenants.MapOf(tenant.Id, store.Revision));
         return tenant;
+    }
+
+    /// <summary>
+    /// Adds an owner without users for the keys that a removed tenant left behind. It is named <c>deleted-ID</c>,
+    /// because the tenant's name may have been reused.
+    /// </summary>
+    public Tenant AddPlaceholder(uint id)
+    {
+        var name = $"deleted-{id}";
+        while (IsTaken(name))
+            name += "_";
+        auth.AddRole(Tenant.RolePrefix + name);
+        return Save(new() { Id = id, Name = name });
     }
 
     /// <summary>Removes a tenant's definition. Its history is compacted, so that it expires like any other.</summary>
@@ -126,6 +131,22 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         : auth.View.Users.GetValueOrDefault(name)?.IsRoot == true ? StoreError.TenantUserIsRoot
         : auth.View.TenantOf(name) is { } current && current != tenant ? StoreError.TenantUserTaken
         : RequestValidation.CheckName(name);
+
+    bool IsTaken(string name) =>
+        Tenants.Find(name) is not null || auth.View.Roles.ContainsKey(Tenant.RolePrefix + name);
+
+    Tenant Save(TenantRecord record)
+    {
+        var digest = SHA256.HashData([.. Tenants.Catalog.Seed.Span, .. BigEndian.GetBytes((long)record.Id)]);
+        // The mask preserves the sign, because generated lease IDs must be positive.
+        record.LeaseMask = (BinaryPrimitives.ReadInt64BigEndian(digest) & long.MaxValue) | 1;
+        record.CreatedRevision = store.Revision;
+        record.Since = auth.View.Revision + 1;
+        var tenant = new Tenant(record);
+        auth.SaveTenant(tenant);
+        usage.Measure(tenant, store.Reader.Root, leases);
+        return tenant;
+    }
 
     StoreError Check(Tenant? tenant, IEnumerable<string> users, TenantEndpoint? endpoint) =>
         endpoint?.ServerNames.Any(name => (Tenants.WithServerName(name) ?? tenant) != tenant) == true
