@@ -41,7 +41,8 @@ public sealed partial class PageTests
                 && CanRetry(command, actual)
                 && Stopwatch.GetElapsedTime(from) < RetryTimeout
             );
-            Assert.True(MatchesExpected(actual, expected), $"{page}:\n$ {command}\n{actual}--- expected:\n{expected}");
+            if (!MatchesExpected(actual, expected))
+                Assert.Fail($"{page}:\n$ {command}\n{actual}--- expected:\n{expected}{terminal.ReadLogs()}");
         }
     }
 

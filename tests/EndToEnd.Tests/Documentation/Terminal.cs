@@ -74,6 +74,14 @@ sealed partial class Terminal : IAsyncDisposable
         return LogLine().Replace(output.ToString(0, output.Length - 1), "");
     }
 
+    /// <summary>Returns the end of each log file in the directory, which is deleted with the terminal.</summary>
+    public string ReadLogs() =>
+        string.Concat(
+            directory
+                .EnumerateFiles("*.log")
+                .Select(log => $"\n--- {log.Name}:\n{string.Join('\n', File.ReadLines(log.FullName).TakeLast(20))}")
+        );
+
     public async ValueTask DisposeAsync()
     {
         bash.Kill(entireProcessTree: true);
