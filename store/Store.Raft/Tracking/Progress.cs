@@ -205,7 +205,10 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
     public void EndSnapshot(LogIndex index, bool delivered)
     {
         snapshotFloor = null;
-        if (State != ProgressState.Snapshot)
+        // A member can return to the log during a transfer and fall behind again. It then needs that snapshot after
+        // all, and would be sent a second one if its position were kept.
+        var hasSkippedEntries = delivered && index >= Next;
+        if (State != ProgressState.Snapshot && !hasSkippedEntries)
             return;
         Become(ProgressState.Probe, delivered ? LogIndex.Max(Match, index).Next : Match.Next);
         probeSent = true;

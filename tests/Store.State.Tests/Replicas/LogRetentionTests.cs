@@ -50,6 +50,20 @@ public sealed class LogRetentionTests
         Assert.Equal(older.Next, leader.Status.FirstIndex);
     }
 
+    /// <summary>The follower returned to the log during the transfer, and then fell behind again.</summary>
+    [Fact]
+    public void Replication_continues_after_a_delivered_snapshot_that_the_leader_no_longer_waited_for()
+    {
+        var (leader, id) = (trio.Leader, trio.Follower.Status.Id);
+        trio.Cut(trio[id]);
+        leader.ReportUnreachable(id);
+        Write(leader, 10 * RetainedEntries);
+        Assert.Empty(trio.SnapshotRequests);
+
+        leader.ReportSnapshot(id, leader.Status.Applied, delivered: true);
+        Assert.Equal(leader.Status.Applied.Next, leader.Status.Followers.Single(other => other.Id == id).Next);
+    }
+
     [Fact]
     public void No_entries_are_retained_for_a_follower_that_disconnects_during_a_snapshot_transfer()
     {
