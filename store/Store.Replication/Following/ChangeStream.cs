@@ -32,7 +32,7 @@ sealed class ChangeStream(
 
     readonly SourceIdentity identity = Lineage.IdentityOf(info);
     readonly PullRequest request = new() { Identity = Lineage.IdentityOf(info) };
-    long metadataDueMs;
+    long metadataDueMs = long.MinValue;
     long syncedMs;
 
     public async Task CopyAsync()
@@ -42,7 +42,7 @@ sealed class ChangeStream(
             SourceRevision = info.Revision,
             SourceRole = info.Role,
             TotalBytes = info.Bytes,
-            SyncedTimeMs = target.NowMs,
+            SyncedTimeMs = target.Now.WallMs,
         };
         // The old data is discarded only after the source has sent the first batch of the new data.
         await using var batches = source.CopyAsync(identity, canceled).GetAsyncEnumerator(canceled);
@@ -103,7 +103,7 @@ sealed class ChangeStream(
             return false;
         if (await CompareAsync(verified) is { } mismatch)
             return await FailAsync(link, mismatch);
-        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.NowMs };
+        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.Now.WallMs };
         await writer.StepAsync(
             new()
             {
@@ -165,17 +165,16 @@ sealed class ChangeStream(
     /// <param name="isExact">Whether leases and compaction points must be replicated too.</param>
     async Task<PullResponse?> PullAsync(bool isExact)
     {
-        var started = target.NowMs;
-        // The last condition holds if the clock has been set back.
-        request.WithMetadata = isExact || started >= metadataDueMs || started < syncedMs;
+        var started = target.Now;
+        request.WithMetadata = isExact || started.MonotonicMs >= metadataDueMs;
         if (await source.PullAsync(request.Clone(), canceled) is not { } pulled)
             return null;
         var batch = pulled.Batch;
-        syncedMs = started - pulled.StalenessMs;
+        syncedMs = started.WallMs - pulled.StalenessMs;
         if (request.WithMetadata || !batch.Changes.IsEmpty || batch.Auth is not null)
             await writer.WriteAsync(batch, ProgressOf(pulled));
         if (request.WithMetadata)
-            metadataDueMs = started + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
+            metadataDueMs = started.MonotonicMs + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
         request.AfterRevision = batch.Revision;
         request.AuthRevision = pulled.AuthRevision;
         request.LeaseDigest = pulled.LeaseDigest;

@@ -26,8 +26,11 @@ public interface IChangeTarget
     /// <summary>The number of changes above which a revision is applied in slices, or zero if none is.</summary>
     uint SliceKeys { get; }
 
-    /// <summary>The wall-clock time, in milliseconds since the Unix epoch.</summary>
-    long NowMs { get; }
+    /// <summary>
+    /// The current time in milliseconds: since the Unix epoch for timestamps, and since an arbitrary origin for
+    /// intervals, which a jump of the wall clock must not affect.
+    /// </summary>
+    (long WallMs, long MonotonicMs) Now { get; }
 
     /// <summary>Returns a random number other than 0.</summary>
     ulong NewId();

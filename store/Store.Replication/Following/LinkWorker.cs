@@ -41,7 +41,7 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
     /// <summary>Runs one session, reports its failure, and waits until the next session is due.</summary>
     public async Task RunOnceAsync(CancellationToken canceled)
     {
-        var started = target.NowMs;
+        var started = target.Now.MonotonicMs;
         try
         {
             if (await RunSessionAsync(canceled) is { Action: LinkAction.Wait or LinkAction.Supersede })
@@ -50,7 +50,7 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
         }
         catch (ReplicationException failure)
         {
-            failures = target.NowMs - started > HealthySessionMs ? 0 : failures + 1;
+            failures = target.Now.MonotonicMs - started > HealthySessionMs ? 0 : failures + 1;
             if (!failure.IsOutdated)
                 await ReportAsync(failure.Problem, canceled);
             await target.DelayAsync(Retries.Delay(failures), canceled);

@@ -78,7 +78,7 @@ public sealed class LinkService(
             return await ProposeAsync(switchover, call);
         if (node.View.Replication.IsCopying)
             return Rejected($"this standby cannot be promoted, because its copy is incomplete and {obstacle}");
-        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.NowMs };
+        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.Now.WallMs };
         return request.Force
             ? await ProposeAsync(new() { FailOver = epoch }, call)
             : Rejected(
@@ -231,7 +231,7 @@ public sealed class LinkService(
             Tenant = view.Auth.Tenants.Find(link.Tenant)?.Name ?? "",
             Link = new(link.Link) { Source = source },
             Progress = link.Progress,
-            LagMs = link.LagMs(target.NowMs),
+            LagMs = link.LagMs(target.Now.WallMs),
         };
     }
 

@@ -29,7 +29,8 @@ public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options,
 
     public uint SliceKeys => NodeOptions.SliceKeys;
 
-    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    public (long WallMs, long MonotonicMs) Now =>
+        (time.GetUtcNow().ToUnixTimeMilliseconds(), (long)time.GetElapsedTime(0).TotalMilliseconds);
 
     public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 

@@ -29,7 +29,14 @@ sealed class SimTarget(ClusterPair pair, World cluster, SimMember member) : Sync
 
     public uint SliceKeys => cluster.StateOptions.SliceKeys;
 
-    public long NowMs => cluster.WallClocks.Read(member.Id).WallMs;
+    public (long WallMs, long MonotonicMs) Now
+    {
+        get
+        {
+            var reading = cluster.WallClocks.Read(member.Id);
+            return (reading.WallMs, reading.MonotonicMs);
+        }
+    }
 
     public ulong NewId() => pair.NewId();
 

@@ -30,7 +30,8 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public uint SliceKeys => 0;
 
-    public long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    public (long WallMs, long MonotonicMs) Now =>
+        (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Environment.TickCount64);
 
     public ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
