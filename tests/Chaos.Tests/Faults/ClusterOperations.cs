@@ -24,6 +24,16 @@ static class ClusterOperations
         host.Member.Start();
         fault.Note("added");
 
+        // etcd takes its ID from a peer's member list. A peer that is replaying its log after a power failure can still
+        // list the removed member, and etcd then never joins (seed 220627248). The store must survive that too.
+        if (!fault.Cluster.Options.IsStore)
+        {
+            await Wait.UntilAsync(
+                async () => await FindMemberAsync(fault.Root, host) is { Name.Length: > 0 },
+                description: $"{host} has joined"
+            );
+        }
+
         await Task.WhenAll(
             ChangeAsync(member => member!.IsLearner ? new MemberPromoteRequest { ID = member.ID } : null),
             fault.Random.OneIn(2) ? ProcessFaults.CutPowerAsync(fault) : Task.CompletedTask
