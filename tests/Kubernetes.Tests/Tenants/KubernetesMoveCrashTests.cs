@@ -74,10 +74,11 @@ public sealed class KubernetesMoveCrashTests(ITestOutputHelper output)
             using var stopping = stop.Register(process.Kill);
             while (await process.StandardOutput.ReadLineAsync(CancellationToken.None) is { } line)
             {
-                if (StepOf(line) is not { } step || !steps.Add(step))
+                var entry = JsonNode.Parse(line)!;
+                output.WriteLine($"{elapsed.Elapsed.TotalSeconds:0.0} s: {entry["Message"]}");
+                if (StepOf(entry) is not { } step || !steps.Add(step))
                     continue;
-                var verb = process.HasExited ? "already killed" : "killed";
-                output.WriteLine($"{elapsed.Elapsed.TotalSeconds:0.0} s: {verb} at: {step}");
+                output.WriteLine(process.HasExited ? "The operator was already killed." : "Killing the operator.");
                 process.Kill();
                 await process.WaitForExitAsync(CancellationToken.None);
             }
@@ -88,9 +89,8 @@ public sealed class KubernetesMoveCrashTests(ITestOutputHelper output)
         return steps.Count;
     }
 
-    static string? StepOf(string line) =>
-        JsonNode.Parse(line)!["State"] is { } state
-        && (string?)state["Tenant"] == $"{Plane}/{TenantClusterFixture.Tenant}"
+    static string? StepOf(JsonNode entry) =>
+        entry["State"] is { } state && (string?)state["Tenant"] == $"{Plane}/{TenantClusterFixture.Tenant}"
             ? (string?)state["Step"]
             : null;
 
