@@ -65,7 +65,7 @@ static class HistoryCommands
                 IsWellFormed = AlwaysWellFormed,
                 Footprint = (_, command) => Footprint.ConditionalWrite(command.Restore.Key, command.Restore.RangeEnd),
                 IsAllowedWhenCorrupt = false,
-                Keyspace = KeyspaceRules.ServesWrites,
+                Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Restore),
                 TenantLimit = TenantLimitInHandler,
                 QuotaCost = QuotaInHandler,

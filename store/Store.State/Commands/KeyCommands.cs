@@ -28,7 +28,7 @@ static class KeyCommands
                 IsWellFormed = AlwaysWellFormed,
                 Footprint = (_, command) => Footprint.Of(command.Put),
                 IsAllowedWhenCorrupt = false,
-                Keyspace = KeyspaceRules.ServesWrites,
+                Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Put),
                 TenantLimit = (state, command, tenant) => state.TenantQuota.AdmitPuts(tenant, [command.Put]),
                 QuotaCost = command => RequestValidation.QuotaCost(command.Put),
@@ -49,7 +49,7 @@ static class KeyCommands
                 Footprint = (state, command) =>
                     Footprint.Of(command.DeleteRange).NeedingCompleteState(IsSlicedDeletion(state, command)),
                 IsAllowedWhenCorrupt = false,
-                Keyspace = KeyspaceRules.ServesWrites,
+                Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.DeleteRange),
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
@@ -70,7 +70,7 @@ static class KeyCommands
                 Footprint = (state, command) =>
                     Footprint.Of(command.Txn).NeedingCompleteState(IsSlicedTxn(state, command)),
                 IsAllowedWhenCorrupt = false,
-                Keyspace = KeyspaceRules.ServesWrites,
+                Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Txn),
                 TenantLimit = TenantLimitInHandler,
                 QuotaCost = command => RequestValidation.QuotaCost(command.Txn),

@@ -1,5 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.State.Links;
+using Store.State.Mvcc;
 
 namespace Store.State.Commands;
 
@@ -15,6 +16,24 @@ static class KeyspaceRules
     /// <summary>The keyspace of the command's user must serve writes.</summary>
     public static StoreError ServesWrites(AppliedState state, Command command) =>
         state.KeyspaceStateOf(state.TenantOf(command)?.Id ?? 0).Writes;
+
+    /// <summary>
+    /// As <see cref="ServesWrites"/>, and the keyspaces that own the written keys must accept the write too. Root can
+    /// write the keys of any tenant, and such a write would be lost if another cluster serves that tenant.
+    /// </summary>
+    public static StoreError ServesKeys(AppliedState state, Command command)
+    {
+        var error = ServesWrites(state, command);
+        var tenants = state.Auth.View.Tenants;
+        if (error != StoreError.None || tenants.All.IsEmpty || state.TenantOf(command) is not null)
+            return error;
+        return CommandTable
+            .TypeOf(command)
+            .Footprint(state, command)
+            .Writes.SelectMany(keys => tenants.OwnersOf(KeySpan.Of(keys.Key, keys.End)))
+            .Select(owner => state.KeyspaceStateOf(owner.Id).WritesByRoot)
+            .FirstOrDefault(rejection => rejection != StoreError.None);
+    }
 
     /// <summary>The cluster must serve reads. A fenced cluster keeps its history to list the lost writes.</summary>
     public static StoreError ServesReads(AppliedState state, Command command) => state.KeyspaceStateOf(0).LocalReads;

@@ -21,6 +21,9 @@ public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalR
 
     public bool ServesLocalReads => LocalReads == StoreError.None;
 
+    /// <summary>Root's writes to a tenant's keys. Like its leases, they pause only for a move.</summary>
+    internal StoreError WritesByRoot => Leases;
+
     /// <summary>
     /// Returns the state of a keyspace. This function is the only definition: the state machine, the request pipeline
     /// and the leader's jobs all use it. The cluster's state takes precedence over a tenant's.

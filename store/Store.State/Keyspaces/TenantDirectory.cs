@@ -48,9 +48,18 @@ public sealed record TenantDirectory
     public Tenant? OwnerOf(ReadOnlySpan<byte> key) =>
         CountUpTo(key) is > 0 and var count && All[count - 1].Keys.Contains(key) ? All[count - 1] : null;
 
-    public bool Overlaps(KeySpan keys) =>
-        OwnerOf(keys.From.Span) is not null
-        || (CountUpTo(keys.From.Span) is var next && next < All.Length && keys.Overlaps(All[next].Keys));
+    /// <summary>Returns the tenants that own any of the keys, in key order.</summary>
+    internal IEnumerable<Tenant> OwnersOf(KeySpan keys)
+    {
+        if (keys.Range.IsEmpty)
+            yield break;
+        if (OwnerOf(keys.From.Span) is { } first)
+            yield return first;
+        for (var next = CountUpTo(keys.From.Span); next < All.Length && keys.Overlaps(All[next].Keys); next++)
+            yield return All[next];
+    }
+
+    public bool Overlaps(KeySpan keys) => OwnersOf(keys).Any();
 
     /// <summary>Returns the keys of a tenant, which may have been deleted unless it is a role tenant.</summary>
     internal KeySpan KeysOf(uint id) => Find(id)?.Keys ?? KeySpan.OfPrefix(Keyspace.PrefixOf(id));

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
@@ -10,11 +11,11 @@ namespace Store.Simulation;
 /// <summary>Decides whether the model accepts a command of a user of <see cref="TenantWorkload"/>.</summary>
 sealed class ModelAdmission(ModelStore store, ModelTenants tenants, ModelUsage usage)
 {
-    /// <summary>Checks the fence, the permissions and the quota for a command of a user other than root.</summary>
+    /// <summary>Checks the fence, the permissions and the quota for a command.</summary>
     public StoreError Admit(Command command, Revision? lacksSpaceAt)
     {
         var owner = tenants.All.Find(each => each.Id == store.Leases.GetValueOrDefault(command.LeaseRevoke?.ID ?? 0));
-        if (owner?.Operation?.State is TenantState.Receiving or TenantState.Moved)
+        if (IsMoving(owner) || (tenants.Of(command.Username) is null && WritesMovingTenant(command)))
             return StoreError.TenantUnavailable;
         if (command.Username is "" or AuthView.Root)
             return StoreError.None;
@@ -23,6 +24,33 @@ sealed class ModelAdmission(ModelStore store, ModelTenants tenants, ModelUsage u
             : !IsPermitted(command, tenant) ? StoreError.PermissionDenied
             : tenant is null || FitsQuota(command, tenant, usage.FreedBy(lacksSpaceAt, tenant)) ? StoreError.None
             : RejectForQuota();
+    }
+
+    static bool IsMoving(ModelTenant? tenant) => tenant?.Operation?.State is TenantState.Receiving or TenantState.Moved;
+
+    bool WritesMovingTenant(Command command)
+    {
+        var moving = tenants.All.FindAll(IsMoving);
+        return Includes(command.Put?.Key, ByteString.Empty)
+            || Includes(command.DeleteRange?.Key, command.DeleteRange?.RangeEnd)
+            || Includes(command.Restore?.Key, command.Restore?.RangeEnd)
+            || Writes(new() { RequestTxn = command.Txn });
+
+        bool Writes(RequestOp operation) =>
+            Includes(operation.RequestPut?.Key, ByteString.Empty)
+            || Includes(operation.RequestDeleteRange?.Key, operation.RequestDeleteRange?.RangeEnd)
+            || (operation.RequestTxn is { } txn && txn.Success.Concat(txn.Failure).Any(Writes));
+
+        bool Includes(ByteString? key, ByteString? end) =>
+            key is not null
+            && moving.Exists(tenant =>
+                key.Span.StartsWith(tenant.Prefix.Span)
+                    ? end!.IsEmpty || IsBelow(key, end)
+                    : key.Span.SequenceCompareTo(tenant.Prefix.Span) < 0 && IsBelow(tenant.Prefix, end!)
+            );
+
+        static bool IsBelow(ByteString key, ByteString end) =>
+            end.Span is [0] || key.Span.SequenceCompareTo(end.Span) < 0;
     }
 
     bool IsPermitted(Command command, ModelTenant? tenant)
