@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
@@ -37,7 +36,7 @@ public sealed class DivergenceTests
         // So far, all members have applied the same changes. This transaction compares the modified value, so the
         // victim executes a different branch than the other members.
         await RunDivergingTxnAsync(cluster.Members.First(member => member != victim), cancellationToken);
-        await WaitForRebuildAsync(cluster, victim, cancellationToken);
+        await WaitForRebuildAsync(victim, cancellationToken);
         await seen.StopAsync();
 
         const string RebuildingError =
@@ -75,7 +74,7 @@ public sealed class DivergenceTests
         );
 
         await RunDivergingTxnAsync(victim, cancellationToken);
-        await WaitForRebuildAsync(cluster, victim, cancellationToken);
+        await WaitForRebuildAsync(victim, cancellationToken);
 
         Assert.NotEqual(victim, await cluster.LeaderAsync(cancellationToken));
         Assert.Equal("yes", await ValueAsync(victim, "branch", cancellationToken));
@@ -99,7 +98,7 @@ public sealed class DivergenceTests
             cancellationToken: cancellationToken
         );
 
-        await WaitForRebuildAsync(cluster, victim, cancellationToken);
+        await WaitForRebuildAsync(victim, cancellationToken);
         Assert.Equal("right", await ValueAsync(victim, "edited", cancellationToken));
         await AssertHashesMatchAsync(cluster, cancellationToken);
     }
@@ -169,27 +168,14 @@ public sealed class DivergenceTests
     }
 
     /// <summary>Waits until the member has logged that its CORRUPT alarm was cleared and no alarms remain.</summary>
-    static async Task WaitForRebuildAsync(
-        LoopbackCluster cluster,
-        MemberProcess victim,
-        CancellationToken cancellationToken
-    )
+    static Task WaitForRebuildAsync(MemberProcess victim, CancellationToken cancellationToken)
     {
-        var started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < RebuildTimeout)
-        {
-            await Task.Delay(100, cancellationToken);
-            if (!victim.Log().Contains("/CorruptAlarmCleared\"", StringComparison.Ordinal))
-                continue;
-            var alarms = await new Maintenance.MaintenanceClient(victim.Channel).AlarmAsync(
-                new AlarmRequest(),
-                cancellationToken: cancellationToken
-            );
-            if (alarms.Alarms.Count == 0)
-                return;
-        }
+        var maintenance = new Maintenance.MaintenanceClient(victim.Channel);
+        return Wait.UntilAsync(IsRebuiltAsync, RebuildTimeout, $"the rebuild of {victim.Name}");
 
-        Assert.Fail($"{victim.Name} was not rebuilt:\n{cluster.Logs()}");
+        async Task<bool> IsRebuiltAsync() =>
+            victim.Log().Contains("/CorruptAlarmCleared\"", StringComparison.Ordinal)
+            && (await maintenance.AlarmAsync(new(), cancellationToken: cancellationToken)).Alarms.Count == 0;
     }
 
     static async Task<string> ValueAsync(MemberProcess member, string key, CancellationToken cancellationToken) =>

@@ -359,23 +359,19 @@ public sealed class AgentTests : IDisposable
         CancellationToken cancellationToken
     )
     {
-        for (var until = DateTime.UtcNow.AddMinutes(1); ; await Task.Delay(100, cancellationToken))
+        var active = -1;
+        await Wait.UntilAsync(FindProblemAsync, TimeSpan.FromMinutes(1), "one active agent on a follower");
+        return active;
+
+        async Task<string?> FindProblemAsync()
         {
-            var activeStates = await Task.WhenAll(
-                agents.Select(async agent =>
-                    (await agent.StatusAsync(cancellationToken)).GetProperty("active").GetBoolean()
-                )
-            );
-            var first = Array.IndexOf(activeStates, true);
-            if (
-                activeStates.Count(isActive => isActive) == 1
-                && await cluster.LeaderAsync(cancellationToken) != cluster[first]
-            )
-                return first;
-            Assert.True(
-                DateTime.UtcNow < until,
-                $"active states of the three agents: {string.Join(", ", activeStates)}"
-            );
+            var statuses = await Task.WhenAll(agents.Select(agent => agent.StatusAsync(cancellationToken)));
+            var states = statuses.Select(status => status.GetProperty("active").GetBoolean()).ToList();
+            if (states.Count(isActive => isActive) != 1)
+                return $"the agents' active states are {string.Join(", ", states)}";
+            active = states.IndexOf(true);
+            var leader = await cluster.LeaderAsync(cancellationToken);
+            return leader == cluster[active] ? "the leader's agent is active" : null;
         }
     }
 

@@ -46,8 +46,10 @@ public sealed class SlowWriteTests
         var member = cluster[0];
         var rest = new TaskCompletionSource();
         var sending = PutSlowlyAsync(member.ClientUrl, rest.Task);
-        while (!(await RequestsAsync(member.DataDirectory)).Contains(RequestSteps.Receiving, StringComparison.Ordinal))
-            continue;
+        await Wait.ForAsync(
+            () => RequestsAsync(member.DataDirectory),
+            requests => requests.Contains(RequestSteps.Receiving, StringComparison.Ordinal)
+        );
         member.Pause();
         var stopped = Stopwatch.StartNew();
         while (stopped.Elapsed < TimeSpan.FromSeconds(1))

@@ -104,11 +104,11 @@ public sealed class ConnectionLimitTests
             _ = new Connection(limit, "10.0.0.1");
         var pause = limit.PauseWhileFullAsync(Token).AsTask();
         Assert.False(pause.IsCompleted);
-        while (!pause.IsCompleted)
+        await Wait.UntilAsync(() =>
         {
             time.Advance(limit.MaxPause);
-            await Task.Delay(1, Token);
-        }
+            return pause.IsCompleted;
+        });
         Assert.True(limit.PauseWhileFullAsync(Token).AsTask().IsCompleted);
     }
 

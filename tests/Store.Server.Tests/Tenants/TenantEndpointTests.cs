@@ -132,17 +132,17 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
 
         await cluster.Root.Tenants.DeleteAsync(new() { Name = "gone", WithData = true }, cancellationToken: Canceled);
 
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (
-            (await cluster.Root.Tenants.ListAsync(new(), cancellationToken: Canceled)).Tenants.Any(tenant =>
-                tenant.Name == "gone"
-            )
-        )
-            await pace.WaitForNextTickAsync(timeout.Token);
+        await Wait.ForAsync(
+            () => cluster.Root.Tenants.ListAsync(new(), cancellationToken: Canceled).ResponseAsync,
+            list => list.Tenants.All(tenant => tenant.Name != "gone"),
+            TimeSpan.FromMinutes(1)
+        );
         // The old connection is denied, whereas a new one fails in the handshake.
-        while (await PutAsync(channel) == StatusCode.PermissionDenied)
-            await pace.WaitForNextTickAsync(timeout.Token);
+        await Wait.ForAsync(
+            () => PutAsync(channel),
+            code => code != StatusCode.PermissionDenied,
+            TimeSpan.FromMinutes(1)
+        );
     }
 
     [Fact]
