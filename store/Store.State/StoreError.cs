@@ -149,6 +149,9 @@ public enum StoreError
     TenantServerNameTaken,
     TenantsRequireAuth,
 
+    /// <summary>An import or move would raise the cluster's revision above the configured limit.</summary>
+    SourceRevisionTooHigh,
+
     /// <summary>
     /// The request touches keys that a sliced command has not changed yet, and had no effect. The member retries it.
     /// </summary>

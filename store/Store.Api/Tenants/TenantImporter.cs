@@ -61,6 +61,7 @@ public sealed class TenantImporter(
             throw StatusMapping.ToException(StoreError.TenantBusy);
         if (!MayReplace(start, tenant) && (tenant.IsFenced || view.UsageOf(tenant.Id).Keys > 0))
             throw StatusMapping.ToException(tenant.IsFenced ? StoreError.TenantBusy : StoreError.TenantNotEmpty);
+        view.Auth.Tenants.CheckSourceRevision(start.Revision, view.Revision.Value).ThrowIfFailed();
         return capacity.Check(start, tenant) is { } exceeded ? throw new RpcException(exceeded) : tenant;
     }
 
@@ -76,6 +77,7 @@ public sealed class TenantImporter(
             State = TenantState.Importing,
             Token = Guid.NewGuid().ToString(),
             WithData = MayReplace(start, tenant),
+            SourceRevision = start.Revision,
         };
         if (await tenants.ProposeAsync(new() { Begin = begin }, start.Name, call) is { Failed: true } failed)
             throw new RpcException(failed.Status);

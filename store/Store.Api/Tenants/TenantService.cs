@@ -41,7 +41,7 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
 
     public async ValueTask<RpcResult> ConfigureAsync(TenantConfigureRequest request, RpcCall call)
     {
-        if (TenantValidation.Check(request.Settings?.DefaultLimits) is { } invalid)
+        if (TenantValidation.Check(request.Settings) is { } invalid)
             return invalid;
         var result = await ProposeAsync(new() { Configure = request.Settings ?? new(), Seed = NewSeed() }, call);
         var view = node.View;
@@ -116,6 +116,7 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
         new()
         {
             RoleTenants = view.Auth.Tenants.Catalog.Settings?.RoleTenants == true,
+            MaxSourceRevision = view.Auth.Tenants.MaxSourceRevision,
             DefaultLimits = EffectiveLimits.Of(null, view.Auth.Tenants.Catalog.Settings?.DefaultLimits).ToMessage(),
         };
 

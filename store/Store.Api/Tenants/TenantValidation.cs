@@ -2,6 +2,7 @@ using Grpc.Core;
 using Store.Protocol.Tenants;
 using Store.State.Auth;
 using Store.State.Keyspaces;
+using Store.State.Mvcc;
 using Store.State.Views;
 
 namespace Store.Api.Tenants;
@@ -35,6 +36,11 @@ static class TenantValidation
         ?? CheckOwner(request.Owner)
         ?? EndpointValidation.Check(request.Endpoint, view.Cluster)
         ?? CheckGrowth(view.Auth, GrowthOf(request, view.Auth.Tenants.Find(request.Name)));
+
+    public static Status? Check(TenantSettings? settings) =>
+        settings?.MaxSourceRevision is < 0 or > RevisionLimits.MaxTarget
+            ? Invalid($"max_source_revision must be between 1 and {RevisionLimits.MaxTarget}, or 0 for the default")
+            : Check(settings?.DefaultLimits);
 
     public static Status? Check(TenantLimits? limits) =>
         limits is null

@@ -9,7 +9,7 @@ namespace Store.Cli.Tenants;
 static class TenantConfigureCommand
 {
     const string Description = $"""
-        Show or change the cluster's default limits and its role tenant setting.
+        Show or change the cluster's default limits and its other tenant settings.
 
         For example:
           store tenant configure --role-tenants --quota 1GiB
@@ -25,10 +25,16 @@ static class TenantConfigureCommand
             + " with --role-tenants=false.",
     };
 
+    static readonly Option<string> MaxSourceRevision = new("--max-source-revision")
+    {
+        HelpName = "REVISION",
+        Description = "Highest revision that the source of an import or move may have. 0 selects the default.",
+    };
+
     public static Command Create() =>
         new Command("configure", Description).WithTenantAction(
             RunAsync,
-            [RoleTenants, .. LimitOptions.All, Vocabulary.Yes]
+            [RoleTenants, MaxSourceRevision, .. LimitOptions.All, Vocabulary.Yes]
         );
 
     static async Task<int> RunAsync(TenantInvocation run)
@@ -36,6 +42,8 @@ static class TenantConfigureCommand
         var change = new TenantSettings { DefaultLimits = LimitOptions.Read(run.Parsed) };
         if (run.Parsed.GetResult(RoleTenants) is { Implicit: false })
             change.RoleTenants = run.Has(RoleTenants);
+        if (run.Parsed.GetNumber(MaxSourceRevision) is { } revision)
+            change.MaxSourceRevision = revision;
         if (change is { HasRoleTenants: true, RoleTenants: false } && !await ConfirmDisablingAsync(run))
         {
             await run.Out.WriteLineAsync("Nothing was changed.");
@@ -52,6 +60,7 @@ static class TenantConfigureCommand
                 [
                     ["Role tenants:", list.Settings.RoleTenants ? "enabled" : "disabled"],
                     .. TenantFormat.LimitRows(list.Settings.DefaultLimits, list.ConfiguredDefaultLimits),
+                    ["Source revision:", $"at most {list.Settings.MaxSourceRevision}"],
                 ]
             );
         await run.WarnIfOvercommittedAsync();

@@ -109,7 +109,7 @@ static class TenantImportCommand
         }
     }
 
-    /// <summary>Creates the tenant, and deletes it again if the snapshot does not fit.</summary>
+    /// <summary>Creates the tenant, and deletes it again if the snapshot is rejected.</summary>
     static async Task CreateAsync(TenantInvocation run, TenantUpload upload)
     {
         await run.CallAsync((tenants, options) => tenants.CreateAsync(new() { Name = run.Name }, options));
@@ -117,7 +117,7 @@ static class TenantImportCommand
         {
             await upload.CheckAsync();
         }
-        catch (ClientException e) when (e.Code == StatusCode.ResourceExhausted)
+        catch (ClientException e) when (e.Code is StatusCode.ResourceExhausted or StatusCode.FailedPrecondition)
         {
             await run.CallAsync((tenants, options) => tenants.DeleteAsync(new() { Name = run.Name }, options));
             await run.WaitAsync(tenant => tenant.State != TenantState.Deleting);

@@ -57,6 +57,7 @@ public sealed class LinkService(
             Source = request.Source,
             Identity = Lineage.IdentityOf(info!),
             Definition = info!.Tenant,
+            SourceRevision = info.Revision,
             Seed = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(SeedBytes)),
         };
         return request.DryRun ? Describe() : await ProposeAsync(new() { Create = create }, call);
@@ -184,8 +185,10 @@ public sealed class LinkService(
     static StoreError CheckMove(StateView view, string name, SourceInfo source)
     {
         var tenant = view.Auth.Tenants.Find(name);
+        var revisionError = view.Auth.Tenants.CheckSourceRevision(source.Revision, view.Revision.Value);
         return view.ClusterKeyspace.Writes is not StoreError.None and var notPrimary ? notPrimary
             : LinkOf(view, name) is not null ? StoreError.None
+            : revisionError != StoreError.None ? revisionError
             : MoveRules.CheckReceiver(view.Auth, tenant, view.UsageOf(tenant?.Id ?? 0), source.Tenant);
     }
 

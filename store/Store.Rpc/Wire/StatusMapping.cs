@@ -324,6 +324,15 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.SourceRevisionTooHigh,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the source's revision is implausibly high, and all tenants would share it permanently: copy the keys"
+                    + " with a client instead or, if you trust the source, raise the limit with 'store tenant"
+                    + " configure --max-source-revision'"
+            )
+        },
+        {
             StoreError.TenantsRequireAuth,
             EtcdStatus(
                 StatusCode.FailedPrecondition,

@@ -119,7 +119,7 @@ public sealed class StateRestore
                 restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
-        return restore.Finish(options) with
+        return restore.Finish(options, isOwnSnapshot: incarnations is not null) with
         {
             Leases = leases,
             DroppedAlarms = read(BackendKeys.Alarm).Count(),
@@ -201,13 +201,16 @@ public sealed class StateRestore
     LeaseInfo LostLease(LeaseId id, byte[] key) =>
         new(id, RestoreOptions.LostLeaseSeconds, 0) { Tenant = tenants.Auth.Tenants.OwnerOf(key)?.Id ?? 0 };
 
-    RestoredState Finish(RestoreOptions options)
+    RestoredState Finish(RestoreOptions options, bool isOwnSnapshot)
     {
         var snapshot = Math.Max(latest, compacted);
         var floor = Math.Max(snapshot, options.AboveRevision);
-        if (options.BumpRevision > Revision.MaxValue - floor)
+        // etcd does not limit its revision, so its snapshots may leave no room for later writes.
+        var highest = RevisionLimits.HighestAfter(isOwnSnapshot ? snapshot : Math.Min(snapshot, Revision.MaxValue / 2));
+        if (options.BumpRevision > highest - floor)
             throw new BackendFormatException(
                 $"cannot bump revision {floor} by {options.BumpRevision}; the result would exceed the maximum revision"
+                    + $" {highest}"
             );
         var revision = floor + options.BumpRevision;
         if (options.MarkCompacted)

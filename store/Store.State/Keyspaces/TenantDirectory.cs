@@ -27,6 +27,11 @@ public sealed record TenantDirectory
     /// <summary>The approximate memory usage, in bytes.</summary>
     public long Bytes { get; private init; }
 
+    public long MaxSourceRevision =>
+        Catalog.Settings?.MaxSourceRevision is > 0 and var configured
+            ? Math.Min(configured, RevisionLimits.MaxTarget)
+            : RevisionLimits.DefaultMaxSource;
+
     ImmutableDictionary<uint, Tenant> ById { get; init; } = ImmutableDictionary<uint, Tenant>.Empty;
 
     ImmutableDictionary<string, Tenant> ByName { get; init; } = ImmutableDictionary<string, Tenant>.Empty;
@@ -63,6 +68,14 @@ public sealed record TenantDirectory
 
     /// <summary>Returns the keys of a tenant, which may have been deleted unless it is a role tenant.</summary>
     internal KeySpan KeysOf(uint id) => Find(id)?.Keys ?? KeySpan.OfPrefix(Keyspace.PrefixOf(id));
+
+    /// <summary>
+    /// Checks that the cluster may take over data from a source, which requires a revision above the source's. The
+    /// limit is absolute, because repeated imports could add up any distance that was allowed to each of them.
+    /// </summary>
+    /// <param name="current">The cluster's revision.</param>
+    public StoreError CheckSourceRevision(long source, long current) =>
+        source <= Math.Max(MaxSourceRevision, current) ? StoreError.None : StoreError.SourceRevisionTooHigh;
 
     public EffectiveLimits LimitsOf(Tenant tenant) =>
         EffectiveLimits.Of(tenant.Record.Limits, Catalog.Settings?.DefaultLimits);

@@ -29,7 +29,7 @@ sealed class FailoverRunner(
     {
         var replicated = store.Revision;
         var known = Math.Max(replicated, Math.Min(sourceRevision, Revision.MaxValue));
-        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, Revision.MaxValue));
+        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, RevisionLimits.HighestAfter(replicated)));
         store.RaisePoints(RevisionMap.Uniform(store.Revision));
         foreach (var tenant in auth.View.Tenants.All)
             if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)

@@ -65,7 +65,9 @@ sealed class LinkRequestRunner(
         var tenant = auth.View.Tenants.Find(create.Tenant);
         if (tenant is not null && table.View.Links.TryGetValue(tenant.Id, out var existing))
             return SetSource(existing, create.Source);
-        var error = tenant is null ? CreateTenant(create) : CheckReceiver(tenant, create.Definition);
+        var error = auth.View.Tenants.CheckSourceRevision(create.SourceRevision, store.Revision);
+        if (error == StoreError.None)
+            error = tenant is null ? CreateTenant(create) : CheckReceiver(tenant, create.Definition);
         if (error != StoreError.None)
             return error;
         var isMirror = tenant is null || tenant.State == TenantState.Moved;

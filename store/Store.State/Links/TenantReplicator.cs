@@ -34,6 +34,9 @@ sealed class TenantReplicator(
         long limit
     )
     {
+        var sourceRevision = Math.Max(batch.Revision, changes.Count > 0 ? changes[^1].Id.Main.Value : 0);
+        if (skipper.CheckSource(sourceRevision) is not StoreError.None and var tooHigh)
+            return tooHigh;
         var latest = Latest(changes, tenant.Keyspace);
         var leaseIds = batch.Leases.Select(lease => lease.Id).Concat(latest.Select(each => each.Change.Fields.Lease));
         if (!latest.TrueForAll(each => tenant.Keys.Contains(each.Key.Span)))
@@ -45,7 +48,7 @@ sealed class TenantReplicator(
         if (batch.Auth is { } definition)
             if (definitions.Update(tenant, definition, link.Link.CreatedTenant) is not StoreError.None and var error)
                 return error;
-        skipper.RaiseAbove(Math.Max(batch.Revision, changes.Count > 0 ? changes[^1].Id.Main.Value : 0), tenant);
+        skipper.RaiseAbove(sourceRevision, tenant);
         foreach (var lease in batch.Leases)
             leases.Put(new(tenant.Keyspace.Lease(lease.Id)), lease.Ttl, tenant.Id);
         foreach (var (key, change) in latest)

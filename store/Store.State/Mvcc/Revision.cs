@@ -6,7 +6,7 @@ namespace Store.State.Mvcc;
 /// </summary>
 public readonly record struct Revision(long Value) : IComparable<Revision>
 {
-    /// <summary>The highest accepted revision, which is low enough that later writes cannot overflow.</summary>
+    /// <summary>The highest revision that can be read. See <see cref="RevisionLimits"/>.</summary>
     internal const long MaxValue = long.MaxValue / 2;
 
     public static readonly Revision None;

@@ -42,6 +42,8 @@ sealed class TenantOperationRunner(
             return begin.State == TenantState.Deleting ? StoreError.None : StoreError.TenantBusy;
         if (Check(begin, tenant) is not StoreError.None and var error)
             return error;
+        if (skipper.CheckSource(begin.SourceRevision) is not StoreError.None and var tooHigh)
+            return tooHigh;
         Fence(tenant, begin, index);
         return StoreError.None;
     }
@@ -75,6 +77,8 @@ sealed class TenantOperationRunner(
             return StoreError.PermissionDenied;
         if (keys.Distinct().Count() < keys.Count)
             return StoreError.DuplicateKey;
+        if (skipper.CheckSource(batch.AboveRevision) is not StoreError.None and var tooHigh)
+            return tooHigh;
         skipper.RaiseAbove(batch.AboveRevision, tenant);
         if (batch.Purge > 0)
             Purge(tenant, (int)Math.Min(batch.Purge, MaxPurged));

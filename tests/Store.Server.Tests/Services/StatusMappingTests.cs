@@ -45,6 +45,7 @@ public class StatusMappingTests
         StoreError.TenantUserIsRoot,
         StoreError.TenantServerNameTaken,
         StoreError.TenantsRequireAuth,
+        StoreError.SourceRevisionTooHigh,
         StoreError.KeysLocked,
         StoreError.SlicesRemain,
         StoreError.NotPrimary,

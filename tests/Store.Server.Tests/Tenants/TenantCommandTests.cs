@@ -71,6 +71,27 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
     }
 
     [Fact]
+    public async Task An_import_with_an_implausible_revision_requires_a_higher_limit()
+    {
+        const long Revision = 20_000_000_000_000;
+        await Cluster.CreateTenantAsync("bumped");
+        await AssertFailsAsync(StatusCode.FailedPrecondition, CheckImportAsync);
+        Assert.Equal(1, (await fixture.RunAsync($"configure --max-source-revision {long.MaxValue}")).ExitCode);
+
+        await fixture.RunJsonAsync($"configure --max-source-revision {Revision}");
+
+        await CheckImportAsync();
+
+        async Task CheckImportAsync()
+        {
+            using var call = Cluster.Root.Tenants.Import(Options);
+            var start = new TenantImportStart { Name = "bumped", Revision = Revision, DryRun = true };
+            await call.RequestStream.WriteAsync(new() { Start = start }, Options.CancellationToken);
+            await call.ResponseStream.MoveNext(Options.CancellationToken);
+        }
+    }
+
+    [Fact]
     public async Task Disabling_role_tenants_prompts_if_any_exist()
     {
         await Cluster.CreateRoleTenantAsync("team");

@@ -168,6 +168,18 @@ public sealed class StandbyStateTests
         Assert.Equal(source.View.LiveBytes, standby.View.LiveBytes);
     }
 
+    [Fact]
+    public void A_failover_leaves_room_for_restores_regardless_of_the_revision_that_the_source_reported()
+    {
+        Copy(SourceWith("a"));
+        Step(new() { Progress = new() { SourceRevision = long.MaxValue } });
+
+        Assert.Equal(StoreError.None, Run(new() { FailOver = new() { Id = 9 } }));
+
+        standby.Put("b", "b");
+        Assert.Equal("a=a b=b", standby.Restored().Dump());
+    }
+
     static void FinishDeletion(Machine machine, string name)
     {
         var (id, operation) = (machine.Tenant(name).Id, machine.Tenant(name).Record.Operation.Id);

@@ -4,6 +4,7 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.State;
 using Store.State.Engine;
+using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -47,6 +48,50 @@ public static class TenantSteps
                     },
                 }
             );
+
+        public StoreError Update(TenantUpdateRequest update) => machine.Manage(new() { Update = update });
+
+        public StoreError BeginOperation(string name, TenantState state, long sourceRevision = 0)
+        {
+            var begin = new BeginTenantOperation
+            {
+                Name = name,
+                State = state,
+                WithData = true,
+                To = new() { Revision = machine.View.Revision.Value },
+                SourceRevision = sourceRevision,
+            };
+            return machine.Manage(new() { Begin = begin });
+        }
+
+        public StoreError WriteBatch(string name, TenantBatch batch)
+        {
+            batch.Tenant = machine.Tenant(name).Id;
+            batch.Operation = machine.Tenant(name).Record.Operation.Id;
+            return machine.Manage(new() { Batch = batch });
+        }
+
+        public StoreError EndOperation(string name)
+        {
+            var tenant = machine.Tenant(name);
+            var end = new EndTenantOperation { Tenant = tenant.Id, Operation = tenant.Record.Operation.Id };
+            return machine.Manage(new() { End = end });
+        }
+
+        public StoreError Replicate(ReplicationCommand command) => machine.As("root", new() { Replication = command });
+
+        /// <summary>Restores a new machine from a snapshot of the cluster, or from the export of a tenant.</summary>
+        public Machine Restored(RestoreOptions? options = null, string? exported = null)
+        {
+            using var view = machine.View.Pin();
+            var buckets = exported is null
+                ? EtcdBackend.Buckets(view)
+                : TenantBackend.Buckets(view, machine.Tenant(exported));
+            var pairs = buckets.ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+            var engine = new MemoryEngine();
+            StateRestore.Run(name => pairs.GetValueOrDefault(name) ?? [], options ?? RestoreOptions.Default, engine);
+            return new Machine(engine: engine);
+        }
 
         /// <summary>Translates and prepares a command as the request pipeline does, and applies it.</summary>
         public StoreError As(string user, Command command)
