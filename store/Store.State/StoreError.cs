@@ -145,6 +145,9 @@ public enum StoreError
     TenantKeysReserved,
     TenantRoleManaged,
     TenantUserTaken,
+
+    /// <summary>The user has belonged to another tenant, whose owner may still have its credentials.</summary>
+    TenantUserReused,
     TenantUserIsRoot,
     TenantServerNameTaken,
     TenantsRequireAuth,

@@ -96,6 +96,7 @@ sealed class TenantWorkload(World world, int number)
                 {
                     Name = name,
                     Users = { name },
+                    ReuseCredentials = true,
                     Limits = Limits(),
                 },
             },

@@ -39,6 +39,10 @@ static class TenantErrors
             let owner = auth.TenantOf(user)
             where owner is not null && owner != target
             select $"user {Quote(user)} belongs to tenant {Quote(owner.Name)}",
+            StoreError.TenantUserReused => from name in JoiningUsers(command, auth)
+            let user = auth.Users.GetValueOrDefault(name)
+            where user?.HasLeftOtherThan(target) == true
+            select $"user {Quote(name)} belonged to tenant {Quote(user.FormerTenant!.Value.Name)}",
             StoreError.TenantUserIsRoot => from user in JoiningUsers(command, auth)
             where auth.Users.GetValueOrDefault(user)?.IsRoot == true
             select $"user {Quote(user)} has the root role",

@@ -42,10 +42,15 @@ static class TenantEditCommands
         Description = "User to remove from the tenant. Can be repeated.",
     };
 
+    static readonly Option<bool> ReuseCredentials = new("--reuse-credentials")
+    {
+        Description = "Accept users that have belonged to another tenant. Their existing credentials stay valid.",
+    };
+
     public static Command CreateCommand() =>
         new Command("create", CreateDescription) { TenantCommands.Name }.WithTenantAction(
             CreateAsync,
-            [AddUsers, .. LimitOptions.All, .. EndpointOptions.All]
+            [AddUsers, ReuseCredentials, .. LimitOptions.All, .. EndpointOptions.All]
         );
 
     public static Command UpdateCommand() =>
@@ -54,6 +59,7 @@ static class TenantEditCommands
             [
                 AddUsers,
                 RemoveUsers,
+                ReuseCredentials,
                 .. LimitOptions.All,
                 .. EndpointOptions.All,
                 EndpointOptions.RemoveClientCA,
@@ -68,6 +74,7 @@ static class TenantEditCommands
             Name = run.Name,
             Limits = LimitOptions.Read(run.Parsed),
             Users = { run.Parsed.GetValue(AddUsers) ?? [] },
+            ReuseCredentials = run.Has(ReuseCredentials),
             Endpoint = EndpointOptions.Read(run.Parsed, current: null),
         };
         var response = await run.CallAsync((tenants, options) => tenants.CreateAsync(request, options));
@@ -82,6 +89,7 @@ static class TenantEditCommands
             Limits = LimitOptions.Read(run.Parsed),
             AddUsers = { run.Parsed.GetValue(AddUsers) ?? [] },
             RemoveUsers = { run.Parsed.GetValue(RemoveUsers) ?? [] },
+            ReuseCredentials = run.Has(ReuseCredentials),
             Endpoint = EndpointOptions.Read(run.Parsed, (await run.GetAsync()).Tenant.Endpoint),
         };
         if (request is { Limits: null, AddUsers: [], RemoveUsers: [], Endpoint: null })

@@ -189,7 +189,7 @@ public sealed class LinkService(
         return view.ClusterKeyspace.Writes is not StoreError.None and var notPrimary ? notPrimary
             : LinkOf(view, name) is not null ? StoreError.None
             : revisionError != StoreError.None ? revisionError
-            : MoveRules.CheckReceiver(view.Auth, tenant, view.UsageOf(tenant?.Id ?? 0), source.Tenant);
+            : MoveRules.CheckReceiver(view.Auth, name, view.UsageOf(tenant?.Id ?? 0), source.Tenant);
     }
 
     async ValueTask<RpcResult> ProposeAsync(ReplicationCommand command, RpcCall call)

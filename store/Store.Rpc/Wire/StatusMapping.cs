@@ -303,6 +303,14 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.TenantUserReused,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "a user has belonged to another tenant, whose owner may still have its credentials: choose another"
+                    + " name, or delete the user and revoke its certificates first"
+            )
+        },
+        {
             StoreError.TenantUserTaken,
             EtcdStatus(
                 StatusCode.FailedPrecondition,

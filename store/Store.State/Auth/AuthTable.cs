@@ -93,6 +93,14 @@ sealed class AuthTable(AppliedBatch batch)
         Advance(View with { Tenants = View.Tenants.Without(tenant) });
     }
 
+    /// <summary>Records that the users of a removed tenant have left it.</summary>
+    /// <param name="before">The users and roles as they were while the tenant still had its role.</param>
+    public void RecordFormerUsers(Tenant tenant, AuthView before)
+    {
+        var names = before.HoldersOf(tenant.Role).Select(user => user.Name).Order(AuthView.NameOrder);
+        Advance(names.Aggregate(View, (next, name) => Put(next, next.Users[name].Leaving(tenant))));
+    }
+
     public void SaveCatalog(TenantCatalog catalog)
     {
         batch.Put(Table.Meta, MetaKeys.TenantCatalog, catalog.ToByteArray());
@@ -172,6 +180,8 @@ sealed class AuthTable(AppliedBatch batch)
             return StoreError.UserNotFound;
         if (role is not (AuthView.Root or AuthView.ReadWrite or AuthView.History) && !View.Roles.ContainsKey(role))
             return StoreError.RoleNotFound;
+        if (View.Tenants.WithRole(role) is not null)
+            user = user with { FormerTenant = null };
         if (!user.Roles.Contains(role))
             Advance(Put(View, user with { Roles = [.. user.Roles.Append(role).Order(AuthView.NameOrder)] }));
         return StoreError.None;
@@ -189,7 +199,7 @@ sealed class AuthTable(AppliedBatch batch)
             return StoreError.UserNotFound;
         if (!user.Roles.Contains(role))
             return StoreError.RoleNotGranted;
-        Advance(Put(View, user with { Roles = user.Roles.Remove(role) }));
+        Advance(Put(View, user.Leaving(View.Tenants.WithRole(role)) with { Roles = user.Roles.Remove(role) }));
         return StoreError.None;
     }
 

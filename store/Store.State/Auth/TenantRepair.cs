@@ -35,7 +35,7 @@ static class TenantRepair
     /// </param>
     public static AuthView Reinstate(AuthView auth, Tenant tenant, IReadOnlyList<AuthUser> users)
     {
-        var reassigned = users.Where(user => (auth.TenantOf(user.Name)?.Id ?? tenant.Id) != tenant.Id).ToList();
+        var reassigned = users.Where(user => (LatestTenantOf(auth, user.Name) ?? tenant.Id) != tenant.Id).ToList();
         auth = auth with { Users = auth.Users.RemoveRange(reassigned.Select(user => user.Name)) };
         foreach (var conflicting in ConflictingTenants(auth.Tenants, tenant).ToList())
             auth = WithoutRole(auth, conflicting.Role) with { Tenants = auth.Tenants.Without(conflicting) };
@@ -56,10 +56,19 @@ static class TenantRepair
         };
     }
 
+    static uint? LatestTenantOf(AuthView auth, string user) =>
+        auth.TenantOf(user)?.Id ?? auth.Users.GetValueOrDefault(user)?.FormerTenant?.Id;
+
     static AuthUser Join(TenantDirectory tenants, AuthUser user, Tenant tenant)
     {
         var others = user.Roles.Where(role => tenants.WithRole(role) is null);
-        return user.IsRoot ? user : user with { Roles = [.. others.Union([tenant.Role]).Order(AuthView.NameOrder)] };
+        return user.IsRoot
+            ? user
+            : user with
+            {
+                Roles = [.. others.Union([tenant.Role]).Order(AuthView.NameOrder)],
+                FormerTenant = null,
+            };
     }
 
     static AuthView WithoutRole(AuthView auth, string role) =>
@@ -68,6 +77,7 @@ static class TenantRepair
             Roles = auth.Roles.Remove(role),
             Users = auth.Users.SetItems(
                 auth.HoldersOf(role)
+                    .Select(user => user.Leaving(auth.Tenants.WithRole(role)))
                     .Select(user => KeyValuePair.Create(user.Name, user with { Roles = user.Roles.Remove(role) }))
             ),
         };

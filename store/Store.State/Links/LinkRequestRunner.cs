@@ -98,7 +98,7 @@ sealed class LinkRequestRunner(
             : StoreError.TenantsRequireAuth;
 
     StoreError CheckReceiver(Tenant tenant, AuthState? definition) =>
-        MoveRules.CheckReceiver(auth.View, tenant, usage[tenant.Id], definition);
+        MoveRules.CheckReceiver(auth.View, tenant.Name, usage[tenant.Id], definition);
 
     public StoreError Request(LinkRequest request, LogIndex index)
     {

@@ -16,15 +16,18 @@ public static class MoveRules
     /// A tenant's keys are replaced only if no client can be using them: they have moved away, or they were left by an
     /// interrupted import or move.
     /// </summary>
-    /// <param name="tenant">The tenant at the target, or <c>null</c> if it does not exist.</param>
+    /// <param name="name">The name of the tenant at the target, which may not exist yet.</param>
     /// <param name="definition">The tenant at the source, or <c>null</c> for etcd.</param>
-    public static StoreError CheckReceiver(AuthView auth, Tenant? tenant, KeyspaceUsage usage, AuthState? definition) =>
-        !auth.Enabled ? StoreError.TenantsRequireAuth
-        : tenant?.State is TenantState.Deleting or TenantState.Restoring ? StoreError.TenantBusy
-        : tenant is { IsFenced: false } && usage.Keys > 0 ? StoreError.TenantNotEmpty
-        : definition is not null ? TenantDefinitions.Check(auth, tenant, definition)
-        : tenant is { IsRoleTenant: true } ? StoreError.TenantExists
-        : StoreError.None;
+    public static StoreError CheckReceiver(AuthView auth, string name, KeyspaceUsage usage, AuthState? definition)
+    {
+        var tenant = auth.Tenants.Find(name);
+        return !auth.Enabled ? StoreError.TenantsRequireAuth
+            : tenant?.State is TenantState.Deleting or TenantState.Restoring ? StoreError.TenantBusy
+            : tenant is { IsFenced: false } && usage.Keys > 0 ? StoreError.TenantNotEmpty
+            : definition is not null ? TenantDefinitions.Check(auth, name, definition)
+            : tenant is { IsRoleTenant: true } ? StoreError.TenantExists
+            : StoreError.None;
+    }
 
     /// <summary>Returns whether a cluster has no keys or tenants and has never followed a source.</summary>
     public static bool IsEmpty(StateView view) => IsEmpty(view.Revision.Value, view.Auth, view.Replication);

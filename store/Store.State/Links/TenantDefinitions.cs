@@ -15,9 +15,10 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
     /// Checks that the definition conflicts with nothing in a cluster. A user outside the tenant is never taken over,
     /// because the move would replace that user's password.
     /// </summary>
-    /// <param name="tenant">The tenant at the target, or <c>null</c> if it is about to be created.</param>
-    public static StoreError Check(AuthView view, Tenant? tenant, AuthState definition)
+    /// <param name="name">The name of the tenant at the target, which may not exist yet.</param>
+    public static StoreError Check(AuthView view, string name, AuthState definition)
     {
+        var tenant = view.Tenants.Find(name);
         if (
             definition.Tenants is not [var source]
             || definition.Users.Any(user => user.User is not { Name.Length: > 0 })
@@ -27,18 +28,22 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
             return StoreError.TenantExists;
         if (source.Endpoint?.ServerNames.Any(name => (view.Tenants.WithServerName(name) ?? tenant) != tenant) == true)
             return StoreError.TenantServerNameTaken;
-        // A user without roles was left behind by a deleted tenant, such as an earlier copy of this one.
-        return definition
+        var existing = definition
             .Users.Select(user => view.Users.GetValueOrDefault(user.User.Name.ToStringUtf8()))
-            .Any(user => user is { Roles.Length: > 0 } && (tenant is null || view.TenantOf(user.Name) != tenant))
-            ? StoreError.TenantUserTaken
+            .OfType<AuthUser>()
+            .ToList();
+        if (existing.Exists(user => user.Roles.Length > 0 && (tenant is null || view.TenantOf(user.Name) != tenant)))
+            return StoreError.TenantUserTaken;
+        // An earlier copy of the tenant had another ID. The move replaces the passwords that it left behind.
+        return existing.Exists(user => user.FormerTenant is { } former && former.Name != name)
+            ? StoreError.TenantUserReused
             : StoreError.None;
     }
 
     /// <summary>Creates an empty tenant of the same kind as the source.</summary>
     public StoreError Create(string name, AuthState? definition, ByteString seed)
     {
-        if (definition is not null && Check(auth.View, null, definition) is not StoreError.None and var conflict)
+        if (definition is not null && Check(auth.View, name, definition) is not StoreError.None and var conflict)
             return conflict;
         if (definition?.Tenants[0].RolePrefix is not { IsEmpty: false } prefix)
             return tenants.Create(new() { Name = name }, seed);
@@ -60,7 +65,7 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
     /// </param>
     public StoreError Update(Tenant tenant, AuthState definition, bool isMirror)
     {
-        if (Check(auth.View, tenant, definition) is not StoreError.None and var error)
+        if (Check(auth.View, tenant.Name, definition) is not StoreError.None and var error)
             return error;
         var source = definition.Tenants[0];
         var updated = tenant.With(record =>

@@ -90,6 +90,7 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         Tenants.Find(role) is not null ? StoreError.TenantExists
         : Tenants.Overlaps(KeySpan.OfPrefix(prefix)) ? StoreError.TenantPrefixOverlap
         : auth.View.HoldersOf(role).Any(user => auth.View.TenantOf(user.Name) is not null) ? StoreError.TenantUserTaken
+        : auth.View.HoldersOf(role).Any(user => user.FormerTenant is not null) ? StoreError.TenantUserReused
         : tenants.CheckReservedKeys();
 
     /// <summary>Checks the roles that are about to become tenants against the tenants and against each other.</summary>

@@ -29,7 +29,7 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
             return StoreError.TenantExists;
         if (CheckReservedKeys() is not StoreError.None and var occupied)
             return occupied;
-        if (Check(null, request.Users, request.Endpoint) is not StoreError.None and var error)
+        if (Check(null, request.Users, request.ReuseCredentials, request.Endpoint) is not StoreError.None and var error)
             return error;
         Seed(seed);
         auth.AddRole(Tenant.RolePrefix + request.Name);
@@ -52,7 +52,7 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
             return StoreError.TenantNotFound;
         if (tenant.State == TenantState.Deleting)
             return StoreError.TenantBusy;
-        if (Check(tenant, request.AddUsers, request.Endpoint) is not StoreError.None and var error)
+        if (Check(tenant, request.AddUsers, request.ReuseCredentials, request.Endpoint) is not StoreError.None and var error)
             return error;
         if (request.RemoveUsers.Any(user => auth.View.TenantOf(user) != tenant))
             return StoreError.RoleNotGranted;
@@ -119,6 +119,9 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         auth.Removals.Add(tenant, before, store.Revision);
         store.RaisePoints(Tenants.MapOf(tenant.Id, store.Revision));
         auth.RemoveTenant(tenant);
+        // If role tenants have been disabled, the users keep their role and its keys.
+        if (!tenant.IsRoleTenant || Tenants.Catalog.Settings?.RoleTenants == true)
+            auth.RecordFormerUsers(tenant, before);
         // The ledger stays until the history is trimmed. A role tenant's keys rejoin those outside all tenants.
         if (tenant.IsRoleTenant || usage[tenant.Id].History.Bytes == 0)
             usage.Remove(tenant.Id);
@@ -126,10 +129,12 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
 
     /// <summary>Checks that a user may join a tenant.</summary>
     /// <param name="tenant">The tenant, or <c>null</c> if it is about to be created.</param>
-    public StoreError CheckUser(string name, Tenant? tenant) =>
+    /// <param name="reusesCredentials">Whether the user may have belonged to another tenant.</param>
+    public StoreError CheckUser(string name, Tenant? tenant, bool reusesCredentials = false) =>
         name.Length == 0 ? StoreError.UserEmpty
         : auth.View.Users.GetValueOrDefault(name)?.IsRoot == true ? StoreError.TenantUserIsRoot
         : auth.View.TenantOf(name) is { } current && current != tenant ? StoreError.TenantUserTaken
+        : !reusesCredentials && auth.View.Users.GetValueOrDefault(name)?.HasLeftOtherThan(tenant) == true ? StoreError.TenantUserReused
         : RequestValidation.CheckName(name);
 
     bool IsTaken(string name) =>
@@ -148,10 +153,10 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         return tenant;
     }
 
-    StoreError Check(Tenant? tenant, IEnumerable<string> users, TenantEndpoint? endpoint) =>
+    StoreError Check(Tenant? tenant, IEnumerable<string> users, bool reusesCredentials, TenantEndpoint? endpoint) =>
         endpoint?.ServerNames.Any(name => (Tenants.WithServerName(name) ?? tenant) != tenant) == true
             ? StoreError.TenantServerNameTaken
-            : users.Select(user => CheckUser(user, tenant)).FirstOrDefault(error => error != StoreError.None);
+            : users.Select(user => CheckUser(user, tenant, reusesCredentials)).FirstOrDefault(error => error != StoreError.None);
 
     void AddUsers(Tenant tenant, IEnumerable<string> users)
     {

@@ -42,6 +42,7 @@ public class StatusMappingTests
         StoreError.TenantKeysReserved,
         StoreError.TenantRoleManaged,
         StoreError.TenantUserTaken,
+        StoreError.TenantUserReused,
         StoreError.TenantUserIsRoot,
         StoreError.TenantServerNameTaken,
         StoreError.TenantsRequireAuth,

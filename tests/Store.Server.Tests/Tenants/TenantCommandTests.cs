@@ -48,6 +48,19 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
     }
 
     [Fact]
+    public async Task The_user_of_a_deleted_tenant_joins_another_only_on_explicit_request()
+    {
+        await fixture.RunJsonAsync("create former --add-user inherited");
+        await fixture.RunJsonAsync("delete former");
+
+        var rejected = await fixture.RunAsync("create heir --add-user inherited");
+
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("'former'", rejected.Error, StringComparison.Ordinal);
+        await fixture.RunJsonAsync("create heir --add-user inherited --reuse-credentials");
+    }
+
+    [Fact]
     public async Task Renewing_a_certificate_keeps_the_server_names_and_the_client_CA()
     {
         using var ca = new TestCA("renewed");
@@ -85,7 +98,12 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
         async Task CheckImportAsync()
         {
             using var call = Cluster.Root.Tenants.Import(Options);
-            var start = new TenantImportStart { Name = "bumped", Revision = Revision, DryRun = true };
+            var start = new TenantImportStart
+            {
+                Name = "bumped",
+                Revision = Revision,
+                DryRun = true,
+            };
             await call.RequestStream.WriteAsync(new() { Start = start }, Options.CancellationToken);
             await call.ResponseStream.MoveNext(Options.CancellationToken);
         }
@@ -243,7 +261,15 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
         await AssertFailsAsync(StatusCode.NotFound, () => GetAsync("doomed"));
         await AssertFailsAsync(StatusCode.PermissionDenied, () => user.GetAsync("key"));
 
-        await Cluster.Root.Tenants.CreateAsync(new() { Name = "doomed", Users = { "doomed" } }, Options);
+        await Cluster.Root.Tenants.CreateAsync(
+            new()
+            {
+                Name = "doomed",
+                Users = { "doomed" },
+                ReuseCredentials = true,
+            },
+            Options
+        );
         Assert.Null(await user.GetAsync("key"));
         (await fixture.RunAsync("delete doomed")).Succeeded();
     }

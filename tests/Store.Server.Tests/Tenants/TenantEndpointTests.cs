@@ -111,7 +111,7 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
             new() { Name = "old", RemoveUsers = { "old" } },
             cancellationToken: Canceled
         );
-        await cluster.Root.Tenants.CreateAsync(new() { Name = "new", Users = { "old" } }, cancellationToken: Canceled);
+        await cluster.Root.Tenants.CreateAsync(new() { Name = "new", Users = { "old" }, ReuseCredentials = true }, cancellationToken: Canceled);
 
         Assert.Equal(StatusCode.PermissionDenied, await PutAsync(channel));
     }

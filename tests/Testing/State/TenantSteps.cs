@@ -78,6 +78,13 @@ public static class TenantSteps
             return machine.Manage(new() { End = end });
         }
 
+        public StoreError DeleteTenant(string name)
+        {
+            machine.BeginOperation(name, TenantState.Deleting);
+            machine.WriteBatch(name, new() { Purge = uint.MaxValue });
+            return machine.EndOperation(name);
+        }
+
         public StoreError Replicate(ReplicationCommand command) => machine.As("root", new() { Replication = command });
 
         /// <summary>Restores a new machine from a snapshot of the cluster, or from the export of a tenant.</summary>
