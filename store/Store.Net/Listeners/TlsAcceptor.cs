@@ -64,6 +64,8 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
             AllowTlsResume = false,
         };
         var isRequired = certificates.Options.RequiresClientCertificate;
+        if (host is not null)
+            connection.Features.Set(new ClientTrust(isRequired));
         if (host is null ? !isRequired : material.TrustedCAs is null)
             return options;
         // The allowed names describe certificates from the listener's own CAs.
@@ -84,20 +86,19 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         TlsOptions names
     )
     {
-        var error =
-            certificate is null || chain is null
-                ? "tls: client didn't provide a certificate"
-                : CertificateValidator.Validate(
-                    certificate,
-                    ChainValidator.Validate(chain, material.TrustedCAs),
-                    material,
-                    names
-                );
-        if (error is not null)
-            connection.Features.Get<Handshake>()!.Error = error;
-        else
-            connection.Features.Set(ClientCertificateName.Parse(certificate!));
-        return error is null;
+        var handshake = connection.Features.Get<Handshake>()!;
+        if (certificate is null || chain is null)
+        {
+            handshake.Error = "tls: client didn't provide a certificate";
+            return false;
+        }
+        var validated = ChainValidator.Validate(chain, material.TrustedCAs);
+        handshake.Error = CertificateValidator.Validate(certificate, validated, material, names);
+        if (handshake.Error is not null)
+            return false;
+        connection.Features.Set(ClientCertificateName.Parse(certificate));
+        connection.Features.Get<ClientTrust>()?.SetAnchor(validated.Path[^1]);
+        return true;
     }
 
     async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)

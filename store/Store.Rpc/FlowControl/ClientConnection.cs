@@ -22,8 +22,10 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
     readonly Lock gate = new();
     readonly ConnectionSlot? slot = connection.Features.Get<ConnectionSlot>();
+    readonly ClientTrust? trust = connection.Features.Get<ClientTrust>();
     readonly long openedAt = clients.Time.GetTimestamp();
     bool isClosing;
+    bool isDistrusted;
     Client? peer;
     KnownToken? known;
 
@@ -50,6 +52,9 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     /// tenant cannot evade its limits by changing tokens.
     /// </summary>
     public TenantShare? Share { get; private set; } = clients.FindShare(connection.Features);
+
+    /// <summary>Whether <see cref="AbortUnlessTrustedBy"/> has aborted the connection.</summary>
+    public bool IsDistrusted => Volatile.Read(ref isDistrusted);
 
     public ConnectionMemory Memory => field ??= new(clients.Memory, () => CurrentClient, Abort);
 
@@ -176,6 +181,16 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     {
         await Task.Delay(delay, clients.Time);
         lifetime.RequestClose();
+    }
+
+    /// <summary>
+    /// Aborts the connection if its endpoint's current client CAs do not accept it. A graceful close would let the
+    /// client keep its streams.
+    /// </summary>
+    internal void AbortUnlessTrustedBy(VirtualHost host)
+    {
+        if (trust?.IsAcceptedBy(host.Material?.TrustedCAs) == false && !Interlocked.Exchange(ref isDistrusted, true))
+            Abort(new ConnectionAbortedException("the tenant's client CA has changed"));
     }
 
     /// <inheritdoc cref="ConnectionSlot.LogClose"/>

@@ -24,7 +24,7 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
 
     public ClientMemory Memory => memory;
 
-    public EndpointConnections Endpoints { get; } = new();
+    public EndpointConnections Endpoints { get; init; } = new(findHost: static _ => null);
 
     internal TimeProvider Time => time;
 

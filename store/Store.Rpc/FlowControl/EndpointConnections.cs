@@ -1,19 +1,14 @@
 using System.Collections.Concurrent;
+using Store.Net.Certificates;
 using Store.Protocol.Tenants;
 using Store.State.Keyspaces;
 using Store.State.Views;
 
 namespace Store.Rpc.FlowControl;
 
-/// <summary>
-/// Closes the connections to a tenant's endpoint when the tenant is deleted after it has moved to another cluster. This
-/// class is thread-safe.
-/// </summary>
-/// <remarks>
-/// Until then, a request is rejected with GOAWAY, which sends the client to the new cluster. A connection that stayed
-/// idle would afterward be denied forever, because gRPC clients do not reconnect after an authentication error.
-/// </remarks>
-public sealed class EndpointConnections
+/// <summary>Closes the connections that a tenant's endpoint no longer serves. This class is thread-safe.</summary>
+/// <param name="findHost">Returns a tenant's current identity, or <c>null</c> if the tenant does not exist.</param>
+public sealed class EndpointConnections(Func<uint, VirtualHost?> findHost)
 {
     readonly ConcurrentDictionary<ClientConnection, uint> tenants = new();
     TenantDirectory? published;
@@ -25,21 +20,38 @@ public sealed class EndpointConnections
         var now = view.Auth.Tenants;
         published = now;
         if (before is not null && !ReferenceEquals(before, now) && !tenants.IsEmpty)
-            _ = Task.Run(() => CloseDeleted(before, now));
+            _ = Task.Run(() => CloseOutdated(before, now));
     }
 
     internal void Add(ClientConnection connection)
     {
-        if (connection.PinnedTenant is { } tenant)
-            tenants[connection] = tenant;
+        if (connection.PinnedTenant is not { } tenant)
+            return;
+        tenants[connection] = tenant;
+        // The client can delay its first request, so the CA may have changed since the handshake.
+        CheckTrust(connection, tenant);
     }
 
     internal void Remove(ClientConnection connection) => tenants.TryRemove(connection, out _);
 
-    void CloseDeleted(TenantDirectory before, TenantDirectory now)
+    void CloseOutdated(TenantDirectory before, TenantDirectory now)
     {
         foreach (var (connection, id) in tenants)
-            if (before.Find(id)?.State == TenantState.Moved && now.Find(id)?.State is null or TenantState.Deleting)
+        {
+            var previous = before.Find(id);
+            var current = now.Find(id);
+            if (previous?.Record.Endpoint?.ClientCaPem != current?.Record.Endpoint?.ClientCaPem)
+                CheckTrust(connection, id);
+            // Until a moved tenant is deleted, a request gets GOAWAY, which sends the client to the new cluster. An
+            // idle connection would afterward be denied forever, because clients do not reconnect after a denial.
+            if (previous?.State == TenantState.Moved && current?.State is null or TenantState.Deleting)
                 connection.RequestClose("the tenant has moved to another cluster");
+        }
+    }
+
+    void CheckTrust(ClientConnection connection, uint tenant)
+    {
+        if (findHost(tenant) is { } host)
+            connection.AbortUnlessTrustedBy(host);
     }
 }

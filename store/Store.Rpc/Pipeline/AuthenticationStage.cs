@@ -13,6 +13,9 @@ sealed class AuthenticationStage(AccessControl access) : RpcStage
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
+        // Requests that were buffered or queued before their connection was aborted still arrive here.
+        if (call.Connection is { IsDistrusted: true })
+            return new(StoreError.PermissionDenied);
         if (!access.IsAuthDisabled)
             return NeedsCaller(call) ? AuthenticateAsync(call) : default;
         // A connection to a tenant's endpoint can outlive the tenant, after which authentication can be disabled.

@@ -20,10 +20,13 @@ public sealed partial class TenantEndpoints(Func<string, Tenant?> findTenant, IL
     readonly TokenBucket warnings = TokenBucket.ForLogLines(TimeProvider.System);
 
     /// <summary>Returns the identity for a server name, or <c>null</c> if the name belongs to no tenant.</summary>
-    public VirtualHost? Find(string serverName)
+    public VirtualHost? Find(string serverName) => findTenant(serverName) is { } tenant ? HostOf(tenant) : null;
+
+    /// <summary>Returns a tenant's identity, which has no certificates if the tenant has no endpoint.</summary>
+    public VirtualHost HostOf(Tenant tenant)
     {
-        if (findTenant(serverName) is not { Record.Endpoint: { } endpoint } tenant)
-            return null;
+        if (tenant.Record.Endpoint is not { ServerNames.Count: > 0 } endpoint)
+            return new VirtualHost(tenant.Id, Material: null);
         Lazy<VirtualHost> host;
         lock (gate)
         {

@@ -51,16 +51,19 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             options.MaxReadResponseBytes,
             TimeProvider.System
         );
-        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System)
-        {
-            FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
-        };
-        clients.Endpoints.OnPublished(member.Loop.View);
-        member.Loop.Published += clients.Endpoints.OnPublished;
         var endpoints = new TenantEndpoints(
             name => member.Loop.View.Auth.Tenants.WithServerName(name),
             logging.CreateLogger("Store.Listener")
         );
+        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System)
+        {
+            FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
+            Endpoints = new EndpointConnections(id =>
+                member.Loop.View.Auth.Tenants.Find(id) is { } tenant ? endpoints.HostOf(tenant) : null
+            ),
+        };
+        clients.Endpoints.OnPublished(member.Loop.View);
+        member.Loop.Published += clients.Endpoints.OnPublished;
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, clients, endpoints));
         GrpcEndpoint.AddServices(builder.Services.AddSingleton(flow));
         var application = builder.Build();

@@ -101,6 +101,72 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         Assert.False(await IsServedAsync(Handler(ca.SignClient("mail"), next.Certificate), "mail.test"));
     }
 
+    [Theory]
+    [InlineData("ca-replaced")]
+    [InlineData("ca-removed")]
+    [InlineData("endpoint-removed")]
+    public async Task Connections_and_their_streams_end_when_their_CA_is_no_longer_trusted(string name)
+    {
+        await CreateAsync(name, ca.Pem);
+        var channel = Connect(name + ".test", ca.SignClient(name));
+        using var watch = await WatchAsync(channel);
+        using var next = new TestCA("tenant");
+        var endpoint =
+            name == "endpoint-removed" ? new() : EndpointOf(name + ".test", ca, name == "ca-replaced" ? next.Pem : "");
+
+        await cluster.Root.Tenants.UpdateAsync(new() { Name = name, Endpoint = endpoint }, cancellationToken: Canceled);
+
+        await AssertAbortedAsync(watch);
+        Assert.NotEqual(StatusCode.OK, await PutAsync(channel));
+    }
+
+    [Fact]
+    public async Task A_connection_without_a_certificate_ends_when_one_becomes_required()
+    {
+        await CreateAsync("stricter", clientCA: "");
+        var channel = Connect("stricter.test", certificate: null);
+        var token = await AuthenticateAsync(channel.CreateCallInvoker(), "stricter");
+        using var watch = await WatchAsync(channel, [new("token", token)]);
+
+        await SetEndpointAsync("stricter", ca, ca.Pem);
+
+        await AssertAbortedAsync(watch);
+    }
+
+    [Fact]
+    public async Task A_client_cannot_save_a_handshake_for_after_its_CA_has_been_replaced()
+    {
+        await CreateAsync("patient", ca.Pem);
+        using var next = new TestCA("next");
+        using var handler = Handler(ca.SignClient("patient"));
+        handler.PlaintextStreamFilter = async (context, _) =>
+        {
+            await SetEndpointAsync("patient", ca, next.Pem);
+            return context.PlaintextStream;
+        };
+        using var channel = GrpcChannel.ForAddress("https://patient.test", new() { HttpHandler = handler });
+
+        Assert.NotEqual(StatusCode.OK, await PutAsync(channel));
+    }
+
+    [Fact]
+    public async Task A_renewal_and_changes_to_other_CAs_do_not_disrupt_a_stream()
+    {
+        using var other = new TestCA("other");
+        var own = await CreateAsync("rotated", ca.Pem);
+        using var kept = await WatchAsync(Connect("rotated.test", ca.SignClient("rotated")));
+
+        await SetEndpointAsync("rotated", ca, ca.Pem);
+        await SetEndpointAsync("rotated", ca, other.Pem + ca.Pem);
+        using var ended = await WatchAsync(Connect("rotated.test", other.SignClient("rotated")));
+        await SetEndpointAsync("rotated", ca, ca.Pem);
+
+        await AssertAbortedAsync(ended);
+        await own.PutAsync("k");
+        Assert.True(await kept.ResponseStream.MoveNext(Canceled));
+        Assert.Single(kept.ResponseStream.Current.Events);
+    }
+
     [Fact]
     public async Task A_connection_does_not_follow_its_user_to_another_tenant()
     {
@@ -111,7 +177,15 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
             new() { Name = "old", RemoveUsers = { "old" } },
             cancellationToken: Canceled
         );
-        await cluster.Root.Tenants.CreateAsync(new() { Name = "new", Users = { "old" }, ReuseCredentials = true }, cancellationToken: Canceled);
+        await cluster.Root.Tenants.CreateAsync(
+            new()
+            {
+                Name = "new",
+                Users = { "old" },
+                ReuseCredentials = true,
+            },
+            cancellationToken: Canceled
+        );
 
         Assert.Equal(StatusCode.PermissionDenied, await PutAsync(channel));
     }
@@ -217,6 +291,24 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
                 return new NetworkStream(socket, ownsSocket: true);
             },
         };
+
+    static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> WatchAsync(
+        GrpcChannel channel,
+        Metadata? headers = null
+    )
+    {
+        var watch = new Watch.WatchClient(channel).Watch(headers, DateTime.UtcNow.AddMinutes(1), Canceled);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Put.Key } }, Canceled);
+        await watch.ResponseStream.MoveNext(Canceled);
+        Assert.False(watch.ResponseStream.Current.Canceled);
+        return watch;
+    }
+
+    static async Task AssertAbortedAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> watch)
+    {
+        var failure = await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(Canceled));
+        Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
+    }
 
     static async Task<bool> IsServedAsync(SocketsHttpHandler handler, string serverName)
     {
