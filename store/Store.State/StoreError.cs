@@ -139,6 +139,9 @@ public enum StoreError
     /// <summary>The change conflicts with a running restore, import or deletion.</summary>
     TenantBusy,
 
+    /// <summary>An administrator has suspended the tenant.</summary>
+    TenantSuspended,
+
     /// <summary>The operation that a batch belongs to has ended or has been replaced.</summary>
     TenantOperationEnded,
     TenantPrefixOverlap,

@@ -10,6 +10,7 @@ using Store.Rpc.Security;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
+using Store.State.Keyspaces;
 using Store.State.Requests;
 using Store.State.Views;
 using Store.Telemetry.Throttling;
@@ -70,7 +71,7 @@ public sealed partial class AuthService(
     /// Verifies a password and issues a token. The password is checked before the request is proposed to Raft, so it
     /// may have been changed by the time the token is issued. In that case, authentication is retried, as in etcd.
     /// </summary>
-    /// <returns>The token, or one of the errors AuthNotEnabled, AuthFailed, and NoPasswordUser.</returns>
+    /// <returns>The token, or the error AuthNotEnabled, AuthFailed, NoPasswordUser or TenantSuspended.</returns>
     public async ValueTask<RpcResult> AuthenticateAsync(AuthenticateRequest request, RpcCall call)
     {
         if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
@@ -91,6 +92,9 @@ public sealed partial class AuthService(
                     );
                 return failure;
             }
+            // Issuing a token can append to the log, which a suspended tenant must not be able to do.
+            if (KeyspaceState.RejectionOf(auth.TenantOf(request.Name)) == StoreError.TenantSuspended)
+                return StoreError.TenantSuspended;
             var (error, token) = await tokens.IssueAsync(request.Name, auth.Revision);
             if (error != StoreError.None)
                 return error;

@@ -31,6 +31,7 @@ public static class TenantDescriber
             EffectiveLimits = view.Auth.Tenants.LimitsOf(tenant).ToMessage(),
             Endpoint = record.Endpoint is { ServerNames.Count: > 0 } own ? PublicPart(own, withCertificates) : null,
             State = tenant.State,
+            Suspended = tenant.IsSuspended,
             Operation = tenant.IsFenced
                 ? new(record.Operation) { ChangedKeys = usage.OperationChanges }
                 : record.Operation,

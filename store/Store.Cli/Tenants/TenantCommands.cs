@@ -25,6 +25,8 @@ public static class TenantCommands
             TenantListCommand.Create(),
             TenantShowCommand.Create(),
             TenantEditCommands.UpdateCommand(),
+            TenantSuspendCommands.SuspendCommand(),
+            TenantSuspendCommands.ResumeCommand(),
             TenantDeleteCommand.Create(),
             TenantRestoreCommand.Create(),
             TenantExportCommand.Create(),

@@ -11,6 +11,11 @@ static class TenantFormat
 {
     public static string Name(TenantInfo tenant) => ControlCharacters.Escape(tenant.Name);
 
+    public static string State(TenantInfo tenant) =>
+        !tenant.Suspended ? $"{tenant.State}"
+        : tenant.State == TenantState.Active ? "Suspended"
+        : $"{tenant.State},Suspended";
+
     public static string Users(TenantInfo tenant) =>
         tenant.Users.Count > 0 ? ControlCharacters.Escape(string.Join(',', tenant.Users.Select(User))) : "none";
 

@@ -48,7 +48,7 @@ static class TenantListCommand
     static string[] Row(TenantInfo tenant) =>
         [
             TenantFormat.Name(tenant),
-            $"{tenant.State}",
+            TenantFormat.State(tenant),
             $"{tenant.Keys}",
             ByteSize.FormatBinary(tenant.UsedBytes),
             TenantFormat.Size(tenant.EffectiveLimits.QuotaBytes),

@@ -34,7 +34,7 @@ static class TenantShowCommand
     static string[][] Rows(TenantInfo tenant) =>
         [
             ["Name:", TenantFormat.Name(tenant)],
-            ["State:", $"{tenant.State}"],
+            ["State:", TenantFormat.State(tenant)],
             ["Managed by:", ControlCharacters.Escape(tenant.Owner)],
             ["Users:", TenantFormat.Users(tenant)],
             ["Role:", ControlCharacters.Escape(tenant.Role) + (tenant.IsRoleTenant ? " (role tenant)" : "")],

@@ -12,6 +12,7 @@ using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
 using Store.State.History;
+using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using Store.State.Views;
 
@@ -66,8 +67,7 @@ public sealed class HistoryContextFactory(
             // access was revoked.
             call.Stream!.ThrowIfRevoked();
             // The tenant may have been fenced since the call was authorized, and the view may contain half a restore.
-            if (view.View.Auth.TenantOf(call.Credentials.User) is { IsFenced: true })
-                throw StatusMapping.ToException(StoreError.TenantUnavailable);
+            KeyspaceState.RejectionOf(view.View.Auth.TenantOf(call.Credentials.User)).ThrowIfFailed();
             var clock = node.Clock;
             return new(call, view, flow.Bytes.Responses, flow.Work.Scans, memory)
             {

@@ -74,7 +74,8 @@ public static class StepAuthorization
             if (response.Failed || !required.IsReadOnly || !access.IsOutdated(call.Credentials, call.Tenant))
                 return response;
             response.Release();
-            return access.IsFenced(call.Credentials) ? StoreError.TenantUnavailable : StoreError.AuthRevisionOld;
+            var rejection = access.TenantRejection(call.Credentials);
+            return rejection != StoreError.None ? rejection : StoreError.AuthRevisionOld;
         }
     }
 }

@@ -112,7 +112,7 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
             Math.Max((double)usage.Bytes / limits.QuotaBytes, (double)usage.Leases / limits.MaxLeases),
             Math.Max((double)watches / limits.MaxWatches, (double)connections / limits.MaxConnections)
         );
-        var isImpaired = tenant.IsFenced || entry?.RecentThrottling >= 0.5;
+        var isImpaired = tenant.IsFenced || tenant.IsSuspended || entry?.RecentThrottling >= 0.5;
         return new(tenant.Id, isImpaired ? 1 + pressure : pressure, entry?.RecentRequests ?? 0, entry?.Series != null);
     }
 

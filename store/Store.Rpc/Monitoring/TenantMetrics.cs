@@ -56,6 +56,7 @@ public sealed class TenantMetrics
         Sum("history_bytes", "Estimated size of the tenant's history in bytes.", each => each.Usage.History.Bytes);
         Sum("watches", "Number of the tenant's watches on this member.", each => each.Watches);
         Sum("connections", "Number of the tenant's connections to this member.", each => each.Connections);
+        Sum("suspended", "1 if the tenant is suspended, and 0 otherwise.", each => each.Tenant.IsSuspended ? 1 : 0);
         Add("state", "gauge", "Number of tenants with this name and state. 1 except for the aggregate.", group =>
             group
                 .Tenants.CountBy(each => each.Tenant.State)

@@ -10,6 +10,7 @@ enum FailureReason
     NoSpace,
     LeaseLimit,
     Fenced,
+    Suspended,
     Overloaded,
     Denied,
     ClientError,
@@ -47,6 +48,7 @@ sealed class TenantSeries
             (StoreError.NoSpace, _) => FailureReason.NoSpace,
             (StoreError.TenantLeaseLimit, _) => FailureReason.LeaseLimit,
             (StoreError.TenantUnavailable, _) => FailureReason.Fenced,
+            (StoreError.TenantSuspended, _) => FailureReason.Suspended,
             (_, StatusCode.ResourceExhausted) => FailureReason.Overloaded,
             (_, StatusCode.PermissionDenied or StatusCode.Unauthenticated) => FailureReason.Denied,
             (_, StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.DataLoss) =>

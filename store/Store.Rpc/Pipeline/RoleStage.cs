@@ -77,11 +77,12 @@ sealed class RoleStage : RpcStage
     /// <summary>A watch stream survives a rejected request, so it must be ended explicitly.</summary>
     public override void OnRequestChecked(RpcCall call, RpcResult result)
     {
-        if (result.Failed && call.Method.IsDuplex && (IsServedByAnotherCluster(result.Error) || HasMoved(call)))
-            call.Stream!.EndWhen(
-                IsServedByAnotherCluster(result.Error) ? result.Error : StoreError.TenantUnavailable,
-                new(true)
-            );
+        if (!result.Failed || !call.Method.IsDuplex)
+            return;
+        if (IsServedByAnotherCluster(result.Error) || result.Error == StoreError.TenantSuspended)
+            call.Stream!.EndWhen(result.Error, new CancellationToken(canceled: true));
+        else if (HasMoved(call))
+            call.Stream!.EndWhen(StoreError.TenantUnavailable, new CancellationToken(canceled: true));
     }
 
     /// <summary>A standby may have discarded its data while a serializable read was waiting.</summary>

@@ -52,7 +52,10 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
         call.Stream?.Keyspace = call.Keyspace;
         if (call.Keyspace != Keyspace.Whole)
             call.Keyspace.TranslateRequest(call.Request);
-        return call.Connection is { } connection ? Join(call, connection, auth.Tenants) : default(RpcResult);
+        var joined = call.Connection is { } connection ? Join(call, connection, auth.Tenants) : StoreError.None;
+        // Authorization would reject the request too, but only after it has contacted the leader.
+        var rejection = KeyspaceState.RejectionOf(call.Tenant);
+        return rejection == StoreError.TenantSuspended ? rejection : joined;
     }
 
     static string? SelectedTenant(RpcCall call) => call.Http.Request.Headers[TenantHeader.Name];

@@ -54,7 +54,8 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         && caller.Revision < auth.Revision
         && (auth.IsOutdated(caller) || auth.TenantOf(caller.User)?.Id != tenant?.Id);
 
-    public bool IsFenced(Credentials caller) => node.View.Auth.TenantOf(caller.User) is { IsFenced: true };
+    public StoreError TenantRejection(Credentials caller) =>
+        KeyspaceState.RejectionOf(node.View.Auth.TenantOf(caller.User));
 
     /// <summary>Authenticates the caller and checks the required permission.</summary>
     public async ValueTask<AuthResult> AdmitAsync(HttpContext http, RequiredAccess required)

@@ -1,3 +1,4 @@
+using Store.Protocol.Tenants;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
@@ -98,8 +99,9 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
         isRevoked |= !now.RetainsPermissions(earlier, user);
         if (now.TenantOf(user)?.Since == compared!.TenantOf(user)?.Since)
             return;
-        // The clients of a moved tenant must reconnect, because this cluster will not send them events again.
-        isRevoked |= FenceChanged is null || now.TenantOf(user)?.State == Protocol.Tenants.TenantState.Moved;
+        // The streams of a moved or suspended tenant do not wait, because this cluster may never serve them again.
+        isRevoked |=
+            FenceChanged is null || now.TenantOf(user) is { State: TenantState.Moved } or { IsSuspended: true };
         FenceChanged?.Invoke();
     }
 

@@ -269,6 +269,13 @@ public static class StatusMapping
             EtcdStatus(StatusCode.FailedPrecondition, "the tenant has keys: confirm that they may be deleted")
         },
         {
+            StoreError.TenantSuspended,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the tenant is suspended: the cluster's administrator can resume it with 'store tenant resume'"
+            )
+        },
+        {
             StoreError.TenantBusy,
             EtcdStatus(
                 StatusCode.FailedPrecondition,

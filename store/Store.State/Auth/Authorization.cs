@@ -1,3 +1,4 @@
+using Store.State.Keyspaces;
 using Store.State.Leases;
 
 namespace Store.State.Auth;
@@ -20,7 +21,7 @@ public readonly record struct Credentials(string? User, ulong Revision)
 public static class Authorization
 {
     /// <summary>
-    /// Authorizes a request. Can return <c>UserEmpty</c>, <c>AuthRevisionOld</c>, <c>TenantUnavailable</c> or
+    /// Authorizes a request. Can return <c>UserEmpty</c>, <c>AuthRevisionOld</c>, the tenant's rejection or
     /// <c>PermissionDenied</c>. As in etcd, a stale auth revision is an error only for requests that access keys.
     /// Otherwise, an administrator's concurrent changes to users and roles would cause each other to fail.
     /// </summary>
@@ -40,8 +41,8 @@ public static class Authorization
         if (caller.IsAnonymous || caller.Revision == 0)
             return StoreError.UserEmpty;
         var tenant = auth.TenantOf(caller.User);
-        if (tenant is { IsFenced: true })
-            return StoreError.TenantUnavailable;
+        if (KeyspaceState.RejectionOf(tenant) is not StoreError.None and var unserved)
+            return unserved;
         if (required.Kind == AccessKind.Keys && auth.IsOutdated(caller))
             return StoreError.AuthRevisionOld;
         if (!auth.Users.TryGetValue(caller.User!, out var user))

@@ -45,7 +45,7 @@ static class TenantCommands
         var started = command.Tenant.Batch?.Leases.Select(grant => state.Leases.Find(new LeaseId(grant.ID)));
         return new(error, new TenantResponse { Header = state.Header() })
         {
-            Started = started?.OfType<LeaseInfo>().ToList(),
+            Started = started?.OfType<LeaseInfo>().ToList() ?? state.ReplicatedLeases.TakeReleased(),
         };
     }
 
@@ -53,7 +53,7 @@ static class TenantCommands
         command.KindCase switch
         {
             Kind.Create => state.Tenants.Create(command.Create, command.Seed),
-            Kind.Update => state.Tenants.Update(command.Update),
+            Kind.Update => Update(state, command.Update),
             Kind.Configure => state.TenantRoles.Configure(command.Configure, command.Seed),
             // A move must be canceled instead of replaced, or its source could stay fenced.
             Kind.Begin when IsReceivingMove(state, command.Begin.Name) => StoreError.TenantBusy,
@@ -63,6 +63,16 @@ static class TenantCommands
             Kind.RollBack => state.TenantOperations.RollBack(command.RollBack, index),
             _ => StoreError.UnknownMethod,
         };
+
+    /// <summary>The leases of a resumed tenant start over, because their holders could not renew them.</summary>
+    static StoreError Update(AppliedState state, TenantUpdateRequest request)
+    {
+        var before = state.Auth.View.Tenants.Find(request.Name);
+        var error = state.Tenants.Update(request);
+        if (before is { IsSuspended: true } && state.KeyspaceStateOf(before.Id).Leases == StoreError.None)
+            state.ReplicatedLeases.Release(before.Id);
+        return error;
+    }
 
     static bool IsReceivingMove(AppliedState state, string name) =>
         state.Auth.View.Tenants.Find(name) is { } tenant && state.Links.View.Links.ContainsKey(tenant.Id);

@@ -10,8 +10,8 @@ namespace Store.State.Keyspaces;
 /// <param name="Writes">Writes and linearizable reads, which only one cluster at a time may serve.</param>
 /// <param name="LocalReads">Serializable reads and watches, which a standby serves too.</param>
 /// <param name="Leases">
-/// The renewal, revocation and expiry of leases. They are suspended while another cluster serves the keyspace or is
-/// about to.
+/// The renewal, revocation and expiry of leases. They pause while another cluster serves the keyspace or is about to,
+/// and while the tenant is suspended.
 /// </param>
 public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalReads, StoreError Leases)
 {
@@ -21,8 +21,8 @@ public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalR
 
     public bool ServesLocalReads => LocalReads == StoreError.None;
 
-    /// <summary>Root's writes to a tenant's keys. Like its leases, they pause only for a move.</summary>
-    internal StoreError WritesByRoot => Leases;
+    /// <summary>Root's writes to a tenant's keys, which pause only for a move.</summary>
+    internal StoreError WritesByRoot => Leases == StoreError.TenantSuspended ? StoreError.None : Leases;
 
     /// <summary>
     /// Returns the state of a keyspace. This function is the only definition: the state machine, the request pipeline
@@ -57,12 +57,17 @@ public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalR
             _ => Serving,
         };
 
+    /// <summary>Returns why a tenant's users are not served, regardless of the cluster's state.</summary>
+    /// <param name="tenant">The caller's tenant, or <c>null</c> if the caller has none.</param>
+    public static StoreError RejectionOf(Tenant? tenant) => tenant is null ? StoreError.None : OfTenant(tenant).Writes;
+
     /// <summary>Leases keep expiring during an operation within this cluster, and after their tenant is gone.</summary>
     static KeyspaceState OfTenant(Tenant? tenant) =>
         tenant?.State switch
         {
-            TenantState.Active => Serving,
             TenantState.Receiving or TenantState.Moved => Rejecting(StoreError.TenantUnavailable),
+            _ when tenant is { IsSuspended: true } => Rejecting(StoreError.TenantSuspended),
+            TenantState.Active => Serving,
             _ => Rejecting(StoreError.TenantUnavailable) with { Leases = StoreError.None },
         };
 

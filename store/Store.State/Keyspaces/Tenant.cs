@@ -41,7 +41,10 @@ public sealed class Tenant(TenantRecord record)
     /// <summary>Whether an operation such as a restore or a move is running, during which it is not served.</summary>
     public bool IsFenced => State != TenantState.Active;
 
-    /// <summary>The auth revision at which the tenant was created, or its fence was last set or lifted.</summary>
+    /// <summary>Whether the tenant's users are locked out. Its data stays consistent and available to root.</summary>
+    public bool IsSuspended => record.Suspended;
+
+    /// <summary>The auth revision at which the tenant was created, or its fence or suspension last changed.</summary>
     public ulong Since => record.Since;
 
     /// <summary>The approximate memory usage, in bytes.</summary>

@@ -34,6 +34,7 @@ static class AuthStates
                     Limits = tenant.Record.Limits,
                     Endpoint = tenant.Record.Endpoint,
                     Owner = tenant.Record.Owner,
+                    Suspended = tenant.IsSuspended,
                 },
             },
         };

@@ -61,7 +61,8 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
     }
 
     /// <param name="isMirror">
-    /// Whether the move created the tenant. Otherwise, the tenant keeps its own limits, owner, endpoint and users.
+    /// Whether the move created the tenant. Otherwise, the tenant keeps its own limits, owner, endpoint and users,
+    /// and the source can suspend it but cannot resume it.
     /// </param>
     public StoreError Update(Tenant tenant, AuthState definition, bool isMirror)
     {
@@ -77,6 +78,7 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
             }
             if (isMirror || record.Endpoint is not { ServerNames.Count: > 0 })
                 record.Endpoint = source.Endpoint;
+            record.Suspended = source.Suspended || (!isMirror && record.Suspended);
         });
         if (!updated.Record.Equals(tenant.Record))
             auth.SaveTenant(updated);

@@ -30,6 +30,9 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         var error = settings.RoleTenants ? CheckAllRoles() : StoreError.None;
         if (!settings.RoleTenants && Tenants.All.Any(tenant => tenant is { IsRoleTenant: true, IsFenced: true }))
             error = StoreError.TenantBusy;
+        // The role would keep its permission, so the tenant's users would be served again.
+        if (!settings.RoleTenants && Tenants.All.Any(tenant => tenant is { IsRoleTenant: true, IsSuspended: true }))
+            error = StoreError.TenantSuspended;
         if (error != StoreError.None)
             return error;
         tenants.Seed(seed);
@@ -80,6 +83,7 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
             null => IsEnabled && prefix is not null ? CheckNew(role.Name, prefix) : StoreError.None,
             { IsRoleTenant: false } => StoreError.TenantRoleManaged,
             { IsFenced: true } => StoreError.TenantBusy,
+            { IsSuspended: true } when prefix is null => StoreError.TenantSuspended,
             // Another permission would silently turn the tenant back into an ordinary role without limits.
             _ when command.RoleGrantPermission is not null && prefix is null => StoreError.TenantRoleManaged,
             _ => StoreError.None,

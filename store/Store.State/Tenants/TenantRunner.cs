@@ -52,7 +52,11 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
             return StoreError.TenantNotFound;
         if (tenant.State == TenantState.Deleting)
             return StoreError.TenantBusy;
-        if (Check(tenant, request.AddUsers, request.ReuseCredentials, request.Endpoint) is not StoreError.None and var error)
+        if (
+            Check(tenant, request.AddUsers, request.ReuseCredentials, request.Endpoint)
+            is not StoreError.None
+                and var error
+        )
             return error;
         if (request.RemoveUsers.Any(user => auth.View.TenantOf(user) != tenant))
             return StoreError.RoleNotGranted;
@@ -62,6 +66,9 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
                 (record.Limits ??= new()).MergeFrom(limits);
             record.Endpoint = request.Endpoint ?? record.Endpoint;
             record.Owner = request.HasOwner ? request.Owner : record.Owner;
+            record.Suspended = request.HasSuspended ? request.Suspended : record.Suspended;
+            if (record.Suspended != tenant.IsSuspended)
+                record.Since = auth.View.Revision + 1;
         });
         if (!updated.Record.Equals(tenant.Record))
             auth.SaveTenant(updated);
@@ -134,7 +141,8 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         name.Length == 0 ? StoreError.UserEmpty
         : auth.View.Users.GetValueOrDefault(name)?.IsRoot == true ? StoreError.TenantUserIsRoot
         : auth.View.TenantOf(name) is { } current && current != tenant ? StoreError.TenantUserTaken
-        : !reusesCredentials && auth.View.Users.GetValueOrDefault(name)?.HasLeftOtherThan(tenant) == true ? StoreError.TenantUserReused
+        : !reusesCredentials && auth.View.Users.GetValueOrDefault(name)?.HasLeftOtherThan(tenant) == true
+            ? StoreError.TenantUserReused
         : RequestValidation.CheckName(name);
 
     bool IsTaken(string name) =>
@@ -156,7 +164,9 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
     StoreError Check(Tenant? tenant, IEnumerable<string> users, bool reusesCredentials, TenantEndpoint? endpoint) =>
         endpoint?.ServerNames.Any(name => (Tenants.WithServerName(name) ?? tenant) != tenant) == true
             ? StoreError.TenantServerNameTaken
-            : users.Select(user => CheckUser(user, tenant, reusesCredentials)).FirstOrDefault(error => error != StoreError.None);
+            : users
+                .Select(user => CheckUser(user, tenant, reusesCredentials))
+                .FirstOrDefault(error => error != StoreError.None);
 
     void AddUsers(Tenant tenant, IEnumerable<string> users)
     {

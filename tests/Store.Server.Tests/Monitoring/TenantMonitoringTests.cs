@@ -67,6 +67,12 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
         ];
         Assert.All(ones, series => Assert.Equal(1, metrics[series]));
 
+        await Cluster.Root.Tenants.UpdateAsync(new() { Name = "full", Suspended = true }, cancellationToken: Token);
+        await Assert.ThrowsAsync<RpcException>(() => tenant.GetAsync("a"));
+        await Wait.ForAsync(ScrapeAsync, all =>
+            all[Series("suspended")] == 1 && all[Series("request_failures_total", "reason=\"Suspended\",")] == 1
+        );
+
         await Cluster.Root.Tenants.DeleteAsync(new() { Name = "full", WithData = true }, cancellationToken: Token);
         await Wait.ForAsync(ScrapeAsync, all =>
             !all.Keys.Any(series => series.Contains("\"full\"", StringComparison.Ordinal))

@@ -37,6 +37,7 @@ public class StatusMappingTests
         StoreError.TenantNameInvalid,
         StoreError.TenantNotEmpty,
         StoreError.TenantBusy,
+        StoreError.TenantSuspended,
         StoreError.TenantOperationEnded,
         StoreError.TenantPrefixOverlap,
         StoreError.TenantKeysReserved,

@@ -65,6 +65,25 @@ public sealed class TenantMoveTests
     }
 
     [Fact]
+    public async Task A_tenant_that_is_suspended_during_its_move_arrives_suspended_with_its_leases()
+    {
+        await using var sites = await StartAsync();
+        var shop = await sites.A.CreateTenantAsync("shop");
+        await shop.Leases.LeaseGrantAsync(new() { ID = 7, TTL = 300 }, Options);
+        await sites.FollowAsync(await shop.PutAsync("a", "kept", lease: 7), "shop");
+
+        await sites.A.Root.Tenants.UpdateAsync(new() { Name = "shop", Suspended = true }, Options);
+        await sites.LinksOfB.SwitchOverAsync("shop", Token);
+
+        var moved = await sites.B.ConnectAsync("shop");
+        await RejectedAsync(StatusCode.Unavailable, () => shop.GetAsync("a"));
+        await RejectedAsync(StatusCode.FailedPrecondition, () => moved.GetAsync("a"));
+        await sites.B.Root.Tenants.UpdateAsync(new() { Name = "shop", Suspended = false }, Options);
+        Assert.Equal("kept", await moved.GetAsync("a"));
+        Assert.Equal(300, (await moved.Leases.LeaseTimeToLiveAsync(new() { ID = 7 }, Options)).GrantedTTL);
+    }
+
+    [Fact]
     public async Task A_move_resumes_after_both_sides_crash_and_can_be_canceled_until_the_switch()
     {
         await using var sites = await StartAsync();

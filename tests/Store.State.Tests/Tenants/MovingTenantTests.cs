@@ -110,6 +110,7 @@ public sealed class MovingTenantTests
                 record.Limits = new() { MaxLeases = 7 };
                 record.Endpoint = new() { ServerNames = { "shop.example.com" } };
                 record.Owner = "team";
+                record.Suspended = true;
             });
         var target = new AuthTable(new AppliedBatch());
 

@@ -25,18 +25,21 @@ const fullness = ({ used_bytes: used = 0, effective_limits: limits }) => Math.ma
 
 const isFenced = ({ state = 'ACTIVE' }) => state !== 'ACTIVE';
 
+const isUnserved = tenant => isFenced(tenant) || tenant.suspended === true;
+
 /** Sorts the tenants that need attention first. */
-const byUrgency = (a, b) => isFenced(b) - isFenced(a) || fullness(b) - fullness(a);
+const byUrgency = (a, b) => isUnserved(b) - isUnserved(a) || fullness(b) - fullness(a);
 
 /** A tenant in one of these states is not down, because another cluster serves it. */
 const MOVES = { RECEIVING: 'moving to this cluster', MOVED: 'served by another cluster' };
 
 function State({ tenant }) {
-  const { state = 'ACTIVE', operation } = tenant;
+  const { state = 'ACTIVE', operation, suspended } = tenant;
   const level = state in MOVES ? 'warning' : isFenced(tenant) ? 'critical' : 'ok';
   const detail = MOVES[state] ?? (isFenced(tenant) && `${plural(operation.changed_keys, 'key')} so far`);
   return html`
-    <${Badge} level=${level}>${state.toLowerCase()}<//>
+    ${(isFenced(tenant) || !suspended) && html`<${Badge} level=${level}>${state.toLowerCase()}<//>`}
+    ${suspended && html`<${Badge} level="warning">suspended<//>`}
     ${detail && html`<div><small>${detail}</small></div>`}
     ${operation?.failure && html`<div><small class="bad">Last operation failed: ${operation.failure}</small></div>`}`;
 }
