@@ -15,7 +15,7 @@ namespace Operator.Api;
     "Ready",
     "string",
     ".status.conditions[?(@.type==\"Ready\")].status",
-    Description = "Whether clients can use the tenant"
+    Description = "Whether the tenant is served, or is suspended as its spec requests"
 )]
 [PrinterColumn("Cluster", "string", ".status.clusterRef.name", Description = "The StoreCluster that serves the tenant")]
 [PrinterColumn("Used", "string", ".status.usage.size", Description = "Size of the current keys and values")]
@@ -106,6 +106,13 @@ public sealed record StoreTenantSpec
     )]
     public TenantLimitsSpec? Limits { get; init; }
 
+    [Doc(
+        "If true, the store rejects the tenant's requests, but keeps its keys and leases. False resumes the tenant,"
+            + " even if the cluster's administrator suspended it. If omitted, the operator neither suspends nor resumes"
+            + " the tenant."
+    )]
+    public bool? Suspended { get; init; }
+
     [Doc("The Secret in this namespace to which the operator writes the credentials. This field is immutable.")]
     [Cel(
         "self == oldSelf",
@@ -171,8 +178,14 @@ public sealed record StoreTenantStatus
     [Doc("The move to another StoreCluster that is in progress, if any.")]
     public TenantMoveStatus? Move { get; init; }
 
-    [Doc("The tenant's name in the store, for store tenant commands and in the tenant label of metrics.")]
+    [Doc(
+        "The tenant's name in the store, for store tenant commands and in the tenant label of metrics."
+            + " Once it is set, the operator does not create the tenant again."
+    )]
     public string? TenantName { get; init; }
+
+    [Doc("True if the tenant is suspended, either by spec.suspended or with store tenant suspend.")]
+    public bool? Suspended { get; init; }
 
     [Doc("The user that the credentials authenticate as.")]
     public string? User { get; init; }

@@ -5,7 +5,7 @@ metadata:
   name: storetenants.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: fff5e00d01c4378c
+    storecluster.io/schema-hash: ccf89e2fd347de7d
 spec:
   group: storecluster.io
   names:
@@ -26,7 +26,7 @@ spec:
         - name: Ready
           type: string
           jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-          description: Whether clients can use the tenant
+          description: Whether the tenant is served, or is suspended as its spec requests
         - name: Cluster
           type: string
           jsonPath: ".status.clusterRef.name"
@@ -148,6 +148,9 @@ spec:
                           message: must be a size between 1Ki and 1Pi, such as 4Mi
                   description: Limits that replace the cluster's spec.tenants.defaultLimits. They must not exceed the cluster's spec.tenants.maxLimits.
                   nullable: true
+                suspended:
+                  type: boolean
+                  description: If true, the store rejects the tenant's requests, but keeps its keys and leases. False resumes the tenant, even if the cluster's administrator suspended it. If omitted, the operator neither suspends nor resumes the tenant.
                 secret:
                   type: object
                   properties:
@@ -290,7 +293,10 @@ spec:
                   description: The move to another StoreCluster that is in progress, if any.
                 tenantName:
                   type: string
-                  description: The tenant's name in the store, for store tenant commands and in the tenant label of metrics.
+                  description: The tenant's name in the store, for store tenant commands and in the tenant label of metrics. Once it is set, the operator does not create the tenant again.
+                suspended:
+                  type: boolean
+                  description: True if the tenant is suspended, either by spec.suspended or with store tenant suspend.
                 user:
                   type: string
                   description: The user that the credentials authenticate as.

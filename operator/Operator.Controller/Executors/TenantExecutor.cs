@@ -63,6 +63,7 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
             TenantStep.SaveUser { IsNew: false } save => await client.Users.SetPasswordAsync(save.User, save.Password!),
             TenantStep.SaveUser save => await client.Users.RecreateAsync(save.User, save.Password)
                 ?? await client.AssignAsync(tenant.StoreName, save.User),
+            TenantStep.SetSuspended set => await client.SetSuspendedAsync(tenant.StoreName, set.IsSuspended),
             TenantStep.DeleteUser delete => await client.Users.DeleteAsync(delete.User),
             TenantStep.DeleteData => await DeleteDataAsync(client, tenant, cancellation),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),

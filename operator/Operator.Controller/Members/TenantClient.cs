@@ -137,6 +137,11 @@ sealed class TenantClient(MemberSession member)
         return member.ChangeAsync(async () => await member.Tenants.UpdateAsync(request, member.LongTimeout));
     }
 
+    public Task<ReconcileError?> SetSuspendedAsync(string name, bool isSuspended) =>
+        member.ChangeAsync(async () =>
+            await member.Tenants.UpdateAsync(new() { Name = name, Suspended = isSuspended }, member.LongTimeout)
+        );
+
     /// <summary>Assigns an existing user to the tenant.</summary>
     public Task<ReconcileError?> AssignAsync(string name, string user) =>
         member.ChangeAsync(async () =>
@@ -199,6 +204,7 @@ sealed class TenantClient(MemberSession member)
         new(tenant.Name, tenant.Owner)
         {
             Id = tenant.Id,
+            IsSuspended = tenant.Suspended,
             Operation = tenant.Operation is { } operation ? Read(operation) : null,
             Phase = tenant.State switch
             {

@@ -31,6 +31,8 @@ public static class TenantPlanner
                 : ConditionValue.False(Reason.Deleting, $"waiting for the move to StoreCluster {move.Target} to end");
         if (view.IsAllowed == false)
             return Revoke(view, keep: null) ?? (TenantPlan)NotAllowed(view);
+        if (ReconcileSuspension(view) is { } suspension)
+            return suspension;
         if (CheckPreconditions(view) is { } unmet)
             return unmet;
 
@@ -52,6 +54,17 @@ public static class TenantPlanner
         return excess ?? Readiness(view);
     }
 
+    /// <summary>Depends only on the store, so that no problem with a Secret or Service delays a suspension.</summary>
+    static TenantStep.SetSuspended? ReconcileSuspension(TenantView view) =>
+        view is { IsAllowed: true, Stored: { IsManaged: true } stored, Tenant.Spec.Suspended: { } requested }
+        && stored.IsSuspended != requested
+        && !IsInactive(stored)
+            ? new TenantStep.SetSuspended(requested)
+            : null;
+
+    static bool IsInactive(TenantRecord? stored) =>
+        stored?.Phase is TenantPhase.Deleting or TenantPhase.Receiving or TenantPhase.Moved;
+
     static ConditionValue? CheckPreconditions(TenantView view)
     {
         if (view.Cluster is null)
@@ -61,8 +74,7 @@ public static class TenantPlanner
             return unsupported;
         if ((view.Failure ?? FindConflict(view)) is { } problem)
             return problem;
-        var isInactive = view.Stored?.Phase is TenantPhase.Deleting or TenantPhase.Receiving or TenantPhase.Moved;
-        return isInactive ? Readiness(view) : null;
+        return IsInactive(view.Stored) ? Readiness(view) : null;
     }
 
     static ConditionValue? FindConflict(TenantView view)
@@ -174,6 +186,12 @@ public static class TenantPlanner
             TenantPhase.Restoring => ConditionValue.False(Reason.Restoring, "the tenant's data is being restored"),
             TenantPhase.Importing => ConditionValue.False(TenantReasons.Importing, "data is being imported"),
             TenantPhase.Deleting => ConditionValue.False(Reason.Deleting, "the tenant's data is being deleted"),
+            // As for a StoreCluster, a requested suspension counts as ready, so that Helm and Flux do not wait.
+            _ when view.Tenant.Spec.Suspended == true => ConditionValue.True(Reason.Suspended, "spec.suspended is set"),
+            _ when view.Stored.IsSuspended => ConditionValue.False(
+                Reason.Suspended,
+                "the tenant is suspended in the store; have the cluster's administrator resume it"
+            ),
             _ => ConditionValue.True(TenantReasons.TenantReady, "the endpoint and the credentials are ready"),
         };
 }

@@ -63,6 +63,7 @@ public static class TenantReport
         before with
         {
             TenantName = stored.Name,
+            Suspended = stored.IsSuspended ? true : null,
             User = view.User,
             Endpoints = [TenantNames.Endpoint(view.Tenant)],
             Quota = stored.EffectiveQuota > 0 ? ByteSize.Format(stored.EffectiveQuota) : null,

@@ -56,6 +56,9 @@ public abstract record TenantStep(string Description)
     public sealed record SaveUser(bool IsNew, string User, string? Password, string? PasswordVersion)
         : TenantStep($"{(IsNew ? "creating" : "setting the password of")} user {User}");
 
+    public sealed record SetSuspended(bool IsSuspended)
+        : TenantStep($"{(IsSuspended ? "suspending" : "resuming")} the tenant");
+
     public sealed record DeleteUser(string User) : TenantStep($"deleting user {User}");
 
     public sealed record DeleteData() : TenantStep("deleting the tenant's data");

@@ -97,6 +97,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
         var tenant = Find(request.Name);
         tenant.Limits = request.Limits ?? tenant.Limits;
         tenant.Endpoint = request.Endpoint ?? tenant.Endpoint;
+        tenant.Suspended = request.HasSuspended ? request.Suspended : tenant.Suspended;
         foreach (var user in request.AddUsers)
             users.Users[user] = users.Users.GetValueOrDefault(user, new("", Root: false)) with { Tenant = tenant.Name };
         return Describe(tenant);
