@@ -74,6 +74,9 @@ public static class TenantPlanner
             return unsupported;
         if ((view.Failure ?? FindConflict(view)) is { } problem)
             return problem;
+        // Clients would take an empty keyspace for their data. An API server, for example, would lose all its objects.
+        if (view is { Stored: null, Tenant.Status.TenantName: not null })
+            return DataMissing(view);
         return IsInactive(view.Stored) ? Readiness(view) : null;
     }
 
@@ -162,6 +165,13 @@ public static class TenantPlanner
         ConditionValue.False(
             TenantReasons.ClusterNotFound,
             $"StoreCluster {view.ClusterRef} does not exist; create it, or correct spec.clusterRef"
+        );
+
+    static ConditionValue DataMissing(TenantView view) =>
+        ConditionValue.False(
+            TenantReasons.TenantDataMissing,
+            $"StoreCluster {view.ClusterRef} does not have the tenant's data; restore the cluster to a point in time"
+                + " at which the tenant existed, or recreate this StoreTenant to start without its data"
         );
 
     internal static ConditionValue NotAllowed(TenantView view) =>

@@ -27,6 +27,7 @@ public static class TenantReasons
         MoveRejected = Reason.Named(),
         NamespaceNotAllowed = Reason.Named(),
         TenantConflict = Reason.Named(),
+        TenantDataMissing = Reason.Named(),
         TenantMoved = Reason.Named(),
         TlsRequired = Reason.Named(),
         TooManyTenants = Reason.Named();

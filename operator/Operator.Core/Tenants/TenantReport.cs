@@ -29,7 +29,7 @@ public static class TenantReport
         var status =
             stored is not null ? Describe(view, before, stored)
             : view is { Failure: not null, IsAllowed: not false } ? before
-            : new StoreTenantStatus { ClusterRef = before.ClusterRef };
+            : new StoreTenantStatus { ClusterRef = before.ClusterRef, TenantName = before.TenantName };
         var cause = move ?? (ready.Status == "True" ? null : ready);
         V1Condition?[] conditions =
         [

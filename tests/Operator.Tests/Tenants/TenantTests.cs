@@ -254,6 +254,40 @@ public sealed class TenantTests
     }
 
     [Fact]
+    public void A_tenant_that_the_cluster_has_lost_is_not_recreated_until_its_StoreTenant_is()
+    {
+        using var world = new TenantWorld(Allowing);
+        Provision(world, Deleting);
+
+        world.Users.Tenants.Remove(StoreName);
+        world.RunUntil(TenantReasons.TenantDataMissing);
+        world.Configure(tenants: null);
+        world.RunUntil(TenantReasons.NamespaceNotAllowed);
+        world.Configure(Allowing);
+        world.RunUntil(() => world.Condition(ConditionTypes.Stalled)?.Reason == "TenantDataMissing");
+        Assert.Empty(world.Users.Tenants.All);
+
+        world.Delete("storetenants", Name);
+        world.RunUntil(() => world.Get<StoreTenant>(Name) is null);
+        Provision(world, Spec);
+    }
+
+    [Fact]
+    public void A_lost_tenant_is_ready_again_when_the_cluster_has_recovered_it()
+    {
+        using var world = new TenantWorld(Allowing);
+        Provision(world, Spec);
+        var backup = world.Stored;
+        world.Users.Tenants.Remove(StoreName);
+        world.RunUntil(TenantReasons.TenantDataMissing);
+
+        world.Users.Tenants.All[StoreName] = backup;
+
+        world.RunUntilReady();
+        Assert.Equal([world.Tenant.Status!.User!], world.TenantUsers);
+    }
+
+    [Fact]
     public void A_missing_or_unsuitable_cluster_is_reported()
     {
         using var world = new TenantWorld(Allowing);
