@@ -29,7 +29,9 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         };
         if (context.Resolver.TryResolve(request.To, out var to))
         {
-            context.Resolver.RequireAfterFirstWrite(request.To, to, startsEmpty: call.Tenant?.IsRoleTenant != true);
+            // A role tenant can start with keys, so its first revision is not always empty.
+            if (context.Resolver.IsTimeOfFirstRevision(request.To, to) && !await HadKeysAsync(context, request, to))
+                throw context.Resolver.BeforeFirstWrite(request.To);
             await RunAsync(context, restore, to, mode);
             return;
         }
@@ -71,6 +73,9 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         var plan = new BackupRestorePlan(context.Reader, restore);
         await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, mode);
     }
+
+    static ValueTask<bool> HadKeysAsync(HistoryContext context, RestoreRequest request, ResolvedRevision at) =>
+        context.ScanAsync(() => context.Reader.KeyValuesAt(request.Key, request.RangeEnd, new(at.Revision)).Any());
 
     /// <summary>Reads the changes of a compacted revision from backups. Also returns the preceding revision.</summary>
     async Task<(ResolvedRevision, List<Change>)> ReadFromBackupsAsync(

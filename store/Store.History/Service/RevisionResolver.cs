@@ -55,22 +55,20 @@ public readonly struct RevisionResolver(HistoryReader reader)
             ? AgentErrors.RoleRequired
             : OutOfRange($"{Name(point)} is too old: {HistoryStart}{(backupError is null ? "" : "; ")}{backupError}");
 
+    /// <summary>Returns whether a time or age has selected the revision at which the caller's keyspace began.</summary>
+    public bool IsTimeOfFirstRevision(PointInTime? point, ResolvedRevision resolved) =>
+        point?.PointCase != PointOneofCase.Revision
+        && resolved.Revision == Math.Max(Revision.Initial.Value, reader.Scope.Created);
+
     /// <summary>
-    /// Rejects a time before the first write to the store. Such a time is probably a mistake, and restoring to it would
-    /// delete every key in the range.
+    /// Creates the error for a time before the first write. Such a time is probably a mistake, and restoring to it
+    /// would delete every key in the range.
     /// </summary>
-    /// <param name="startsEmpty">
-    /// Whether the caller's keyspace started without keys, which may not be true for a role tenant.
-    /// </param>
-    public void RequireAfterFirstWrite(PointInTime? point, ResolvedRevision resolved, bool startsEmpty)
-    {
-        var first = Math.Max(Revision.Initial.Value, reader.Scope.Created);
-        if (resolved.Revision == first && startsEmpty && point?.PointCase != PointOneofCase.Revision)
-            throw OutOfRange(
-                $"{Name(point)} is before the first write: {HistoryStart}; to list keys that were deleted since then,"
-                    + $" run 'store history --deleted'"
-            );
-    }
+    public RpcException BeforeFirstWrite(PointInTime? point) =>
+        OutOfRange(
+            $"{Name(point)} is before the first write: {HistoryStart}; to list keys that were deleted since then,"
+                + $" run 'store history --deleted'"
+        );
 
     /// <summary>Creates the error for a point in time at which the caller's tenant did not exist yet.</summary>
     public RpcException BeforeCreation(PointInTime? point) =>

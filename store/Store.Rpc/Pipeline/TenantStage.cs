@@ -5,6 +5,7 @@ using Store.Rpc.FlowControl;
 using Store.State;
 using Store.State.Auth;
 using Store.State.Keyspaces;
+using Store.State.Mvcc;
 
 namespace Store.Rpc.Pipeline;
 
@@ -52,11 +53,18 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
         call.Stream?.Keyspace = call.Keyspace;
         if (call.Keyspace != Keyspace.Whole)
             call.Keyspace.TranslateRequest(call.Request);
+        if (call.Keyspace.Bounds is { } bounds && WritesOutside(call, bounds))
+            return StoreError.PermissionDenied;
         var joined = call.Connection is { } connection ? Join(call, connection, auth.Tenants) : StoreError.None;
         // Authorization would reject the request too, but only after it has contacted the leader.
         var rejection = KeyspaceState.RejectionOf(call.Tenant);
         return rejection == StoreError.TenantSuspended ? rejection : joined;
     }
+
+    /// <summary>Translation narrows ranges, but it cannot narrow the key of a put.</summary>
+    static bool WritesOutside(RpcCall call, KeySpan bounds) =>
+        call.Method.RequiredAccessOf(call.Request) is { } required
+        && required.Keys.Any(access => access.Writes && !bounds.Contains(access.Key.Span));
 
     static string? SelectedTenant(RpcCall call) => call.Http.Request.Headers[TenantHeader.Name];
 
@@ -67,7 +75,7 @@ sealed class TenantStage(INode node, TenantShares shares) : RpcStage
             return StoreError.PermissionDenied;
         if (auth.Tenants.Find(Uri.UnescapeDataString(name)) is not { } tenant)
             return StoreError.TenantNotFound;
-        call.Keyspace = tenant.Keyspace;
+        call.Keyspace = tenant.KeyspaceForRoot;
         call.Audit?.Tenant = tenant;
         return tenant.IsFenced ? StoreError.TenantUnavailable : StoreError.None;
     }

@@ -44,6 +44,9 @@ public sealed class Keyspace
     /// <summary>The exclusive upper bound of the keyspace, or <c>null</c> if it has none.</summary>
     ByteString? End { get; init; }
 
+    /// <summary>The keys to which all ranges are narrowed, or <c>null</c> if they are only translated.</summary>
+    public KeySpan? Bounds { get; internal init; }
+
     public static ByteString PrefixOf(uint tenant) =>
         ByteString.CopyFrom([
             .. Reserved.From.Span,
@@ -81,6 +84,11 @@ public sealed class Keyspace
     /// <summary>Returns the stored form of a key range that is given in etcd API form.</summary>
     public (ByteString Key, ByteString RangeEnd) ToStored(ByteString key, ByteString rangeEnd)
     {
+        if (Bounds is { } bounds)
+        {
+            var narrowed = bounds.Intersect(KeySpan.Of(key, rangeEnd));
+            return rangeEnd.IsEmpty && bounds.Contains(key.Span) ? (key, rangeEnd) : (narrowed.From, narrowed.RangeEnd);
+        }
         var end = rangeEnd.Span is [0] ? End ?? rangeEnd : ToStored(rangeEnd);
         return (ToStored(key), End is not null && end.Span.SequenceCompareTo(End.Span) > 0 ? End : end);
     }

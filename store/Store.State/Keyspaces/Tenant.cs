@@ -36,6 +36,13 @@ public sealed class Tenant(TenantRecord record)
     public Keyspace Keyspace { get; } =
         new(record.RolePrefix.IsEmpty ? Keyspace.PrefixOf(record.Id) : ByteString.Empty, record.LeaseMask);
 
+    /// <summary>
+    /// The keyspace that root gets by selecting the tenant. A role tenant's users are confined to its prefix by their
+    /// permissions, which do not restrict root.
+    /// </summary>
+    public Keyspace KeyspaceForRoot =>
+        IsRoleTenant ? new Keyspace(ByteString.Empty, record.LeaseMask) { Bounds = Keys } : Keyspace;
+
     public TenantState State => record.Operation is { EndRevision: 0 } running ? running.State : TenantState.Active;
 
     /// <summary>Whether an operation such as a restore or a move is running, during which it is not served.</summary>

@@ -45,6 +45,15 @@ public readonly record struct KeySpan(ByteString From, ByteString? To)
         return new(prefix, UnsafeByteOperations.UnsafeWrap(end));
     }
 
+    /// <summary>Returns the common keys. If there are none, the result is an empty span at this span's start.</summary>
+    internal KeySpan Intersect(KeySpan other) =>
+        Overlaps(other.Range)
+            ? new(
+                KeyOrder.Compare(From, other.From) > 0 ? From : other.From,
+                To is null || (other.To is not null && KeyOrder.Compare(other.To, To) < 0) ? other.To : To
+            )
+            : new(From, From);
+
     public bool Contains(ReadOnlySpan<byte> key) => Range.Contains(key);
 
     internal bool Overlaps(KeyRange range) =>
