@@ -5,7 +5,7 @@ metadata:
   name: storetenants.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ccf89e2fd347de7d
+    storecluster.io/schema-hash: b887443c74e80849
 spec:
   group: storecluster.io
   names:
@@ -148,9 +148,9 @@ spec:
                           message: must be a size between 1Ki and 1Pi, such as 4Mi
                   description: Limits that replace the cluster's spec.tenants.defaultLimits. They must not exceed the cluster's spec.tenants.maxLimits.
                   nullable: true
-                suspended:
+                suspend:
                   type: boolean
-                  description: If true, the store rejects the tenant's requests, but keeps its keys and leases. False resumes the tenant, even if the cluster's administrator suspended it. If omitted, the operator neither suspends nor resumes the tenant.
+                  description: If true, the store rejects the tenant's requests, but keeps its keys and leases. This field cannot resume a tenant that the cluster's administrator has suspended.
                 secret:
                   type: object
                   properties:
@@ -296,7 +296,7 @@ spec:
                   description: The tenant's name in the store, for store tenant commands and in the tenant label of metrics. Once it is set, the operator does not create the tenant again.
                 suspended:
                   type: boolean
-                  description: True if the tenant is suspended, either by spec.suspended or with store tenant suspend.
+                  description: True if the tenant is suspended, either by spec.suspend or with store tenant suspend.
                 user:
                   type: string
                   description: The user that the credentials authenticate as.

@@ -107,11 +107,10 @@ public sealed record StoreTenantSpec
     public TenantLimitsSpec? Limits { get; init; }
 
     [Doc(
-        "If true, the store rejects the tenant's requests, but keeps its keys and leases. False resumes the tenant,"
-            + " even if the cluster's administrator suspended it. If omitted, the operator neither suspends nor resumes"
-            + " the tenant."
+        "If true, the store rejects the tenant's requests, but keeps its keys and leases. This field cannot"
+            + " resume a tenant that the cluster's administrator has suspended."
     )]
-    public bool? Suspended { get; init; }
+    public bool? Suspend { get; init; }
 
     [Doc("The Secret in this namespace to which the operator writes the credentials. This field is immutable.")]
     [Cel(
@@ -184,7 +183,7 @@ public sealed record StoreTenantStatus
     )]
     public string? TenantName { get; init; }
 
-    [Doc("True if the tenant is suspended, either by spec.suspended or with store tenant suspend.")]
+    [Doc("True if the tenant is suspended, either by spec.suspend or with store tenant suspend.")]
     public bool? Suspended { get; init; }
 
     [Doc("The user that the credentials authenticate as.")]

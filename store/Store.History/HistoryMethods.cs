@@ -26,7 +26,8 @@ public static class HistoryMethods
         INode node,
         FlowController flow,
         AccessControl access,
-        AgentPool agents
+        AgentPool agents,
+        Api.Tenants.TenantService tenants
     )
     {
         var contexts = new HistoryContextFactory(node, identity, flow, agents, options);
@@ -36,7 +37,7 @@ public static class HistoryMethods
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
             .. Methods(new ActivityHandler(contexts)),
             .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
-            .. Methods(new TenantRestoreHandler(node, new(identity, node, options), new(node, options), agents)),
+            .. Methods(new TenantRestoreHandler(node, tenants, new(node, options), agents)),
         ];
     }
 

@@ -128,6 +128,8 @@ public enum StoreError
     /// <summary>The caller's tenant is fenced by a restore, import, deletion or move.</summary>
     TenantUnavailable,
     TenantLeaseLimit,
+    TenantMemoryLimit,
+    TenantKeyTooLong,
     TenantWatchLimit,
     TenantConnectionLimit,
     TenantWriteRate,

@@ -36,6 +36,9 @@ sealed class SlowReaders(World world)
         if (world.HasPeer)
             return;
         var view = member.Replica.State.View;
+        // One tenant can compact beyond the incomplete revision of another, and no revision is readable for all keys.
+        if (view.CompactionPoints.Highest > view.CompleteRevision.Value)
+            return;
         for (var i = 0; i < ReadsPerInstall; i++)
         {
             member.RunAfter(random.Next(MaxDelayMicroseconds), () =>

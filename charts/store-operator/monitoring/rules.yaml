@@ -358,6 +358,16 @@ groups:
           description: >-
             At 100%, the tenant cannot grant leases. Find the client that leaks leases, or increase the limit.
           runbook_url: operator/docs/runbooks.md#storetenantleaselimit
+      - alert: StoreTenantMemoryLow
+        expr: max by (job, tenant) (storecluster_tenant_memory_bytes{job=~"etcd/.*"}) / max by (job, tenant) (storecluster_tenant_memory_allowance_bytes{job=~"etcd/.*"}) > 0.8
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Tenant {{ $labels.tenant }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of its memory.
+          description: At 100%, the tenant cannot create keys. Delete keys, or increase the members' memory limit.
+          runbook_url: operator/docs/runbooks.md#storetenantmemorylow
       - alert: StoreTenantsOvercommitted
         # Overcommitting is allowed. It becomes a risk when the tenants start to use their quotas.
         expr: max by (job) (sum by (job, pod) (storecluster_tenant_used_bytes{job=~"etcd/.*"}) / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"}) > 0.7 and max by (job) (storecluster_tenants_committed_bytes{job=~"etcd/.*"} / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"}) > 1
@@ -368,8 +378,8 @@ groups:
           summary: >-
             The tenants of {{ $labels.job }} are using {{ $value | humanizePercentage }} of an overcommitted cluster.
           description: >-
-            The tenants' quotas add up to more than the cluster's quota, so the cluster can fill up and reject the
-            writes of all tenants. Increase the cluster's quota, or reduce the tenants' quotas.
+            The tenants' quotas add up to more than the cluster's quota, so the largest tenants cannot create keys
+            once it is 75% full. Increase the cluster's quota, or reduce the tenants' quotas.
           runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
       - alert: StoreUndoWindowShort
         # Without tenants, the alert has no tenant label. The delay lets the window recover after a defragmentation.

@@ -139,7 +139,7 @@ sealed class TenantClient(MemberSession member)
 
     public Task<ReconcileError?> SetSuspendedAsync(string name, bool isSuspended) =>
         member.ChangeAsync(async () =>
-            await member.Tenants.UpdateAsync(new() { Name = name, Suspended = isSuspended }, member.LongTimeout)
+            await member.Tenants.UpdateAsync(new() { Name = name, SuspendedByOwner = isSuspended }, member.LongTimeout)
         );
 
     /// <summary>Assigns an existing user to the tenant.</summary>
@@ -204,7 +204,8 @@ sealed class TenantClient(MemberSession member)
         new(tenant.Name, tenant.Owner)
         {
             Id = tenant.Id,
-            IsSuspended = tenant.Suspended,
+            IsSuspendedByAdministrator = tenant.Suspended,
+            IsSuspendedBySpec = tenant.SuspendedByOwner,
             Operation = tenant.Operation is { } operation ? Read(operation) : null,
             Phase = tenant.State switch
             {

@@ -56,10 +56,10 @@ public static class TenantPlanner
 
     /// <summary>Depends only on the store, so that no problem with a Secret or Service delays a suspension.</summary>
     static TenantStep.SetSuspended? ReconcileSuspension(TenantView view) =>
-        view is { IsAllowed: true, Stored: { IsManaged: true } stored, Tenant.Spec.Suspended: { } requested }
-        && stored.IsSuspended != requested
+        view is { IsAllowed: true, Stored: { IsManaged: true } stored }
+        && stored.IsSuspendedBySpec != (view.Tenant.Spec.Suspend == true)
         && !IsInactive(stored)
-            ? new TenantStep.SetSuspended(requested)
+            ? new TenantStep.SetSuspended(!stored.IsSuspendedBySpec)
             : null;
 
     static bool IsInactive(TenantRecord? stored) =>
@@ -197,8 +197,8 @@ public static class TenantPlanner
             TenantPhase.Importing => ConditionValue.False(TenantReasons.Importing, "data is being imported"),
             TenantPhase.Deleting => ConditionValue.False(Reason.Deleting, "the tenant's data is being deleted"),
             // As for a StoreCluster, a requested suspension counts as ready, so that Helm and Flux do not wait.
-            _ when view.Tenant.Spec.Suspended == true => ConditionValue.True(Reason.Suspended, "spec.suspended is set"),
-            _ when view.Stored.IsSuspended => ConditionValue.False(
+            _ when view.Tenant.Spec.Suspend == true => ConditionValue.True(Reason.Suspended, "spec.suspend is set"),
+            _ when view.Stored.IsSuspendedByAdministrator => ConditionValue.False(
                 Reason.Suspended,
                 "the tenant is suspended in the store; have the cluster's administrator resume it"
             ),

@@ -14,7 +14,9 @@ public sealed record TenantRecord(string Name, string Owner)
 
     public TenantPhase Phase { get; init; }
 
-    public bool IsSuspended { get; init; }
+    public bool IsSuspendedByAdministrator { get; init; }
+
+    public bool IsSuspendedBySpec { get; init; }
 
     /// <summary>The running or most recent operation, or <c>null</c> if there has been none.</summary>
     public TenantOperationRecord? Operation { get; init; }

@@ -63,7 +63,7 @@ public static class TenantReport
         before with
         {
             TenantName = stored.Name,
-            Suspended = stored.IsSuspended ? true : null,
+            Suspended = stored.IsSuspendedByAdministrator || stored.IsSuspendedBySpec ? true : null,
             User = view.User,
             Endpoints = [TenantNames.Endpoint(view.Tenant)],
             Quota = stored.EffectiveQuota > 0 ? ByteSize.Format(stored.EffectiveQuota) : null,

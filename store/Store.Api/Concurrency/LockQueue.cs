@@ -115,7 +115,7 @@ public sealed class LockQueue(
             return await next(lease);
         var request = new LeaseGrantRequest { TTL = DefaultLeaseTtlSeconds };
         RpcResult result;
-        using (await AcquireAsync(call, call.Aborted))
+        using (await AcquireAsync(stepBytes: 0, call, call.Aborted))
             result = await access.RunAsync(call, RequiredAccess.GrantLease, () => leases.GrantAsync(request, call));
         return result.Message is LeaseGrantResponse granted ? await next(granted.ID) : result.AsUnknown();
     }
@@ -211,7 +211,11 @@ public sealed class LockQueue(
     {
         // A canceled call must still delete its key.
         var isDequeue = request.Success is [{ RequestDeleteRange: not null }];
-        using var permit = await AcquireAsync(call, isDequeue ? CancellationToken.None : call.Aborted);
+        using var permit = await AcquireAsync(
+            request.CalculateSize(),
+            call,
+            isDequeue ? CancellationToken.None : call.Aborted
+        );
         return await access.RunAsync(call, RequiredAccess.For(request), () =>
             kv.ValidateTxn(request) is { Failed: true } invalid ? new(invalid) : kv.TxnAsync(request, call)
         );
@@ -221,9 +225,9 @@ public sealed class LockQueue(
     /// Acquires a request permit for one step of a lock or election operation. Long-running calls do not hold a permit
     /// while they wait, so each step acquires its own permit like an ordinary request.
     /// </summary>
-    ValueTask<FairLimiter.Permit> AcquireAsync(RpcCall call, CancellationToken cancellationToken) =>
+    ValueTask<FairLimiter.Permit> AcquireAsync(int stepBytes, RpcCall call, CancellationToken cancellationToken) =>
         node.HasLeader && call.Method.Flow == FlowClass.LongRunning
-            ? call.AcquireAsync(flow.Requests, 1, cancellationToken)
+            ? call.AcquireAsync(flow.Scheduler.Seats, Scheduler.SeatsFor(stepBytes), cancellationToken)
             : default;
 
     /// <summary>

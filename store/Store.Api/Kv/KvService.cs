@@ -7,7 +7,6 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
-using Store.State.Commands;
 using Store.State.Replicas;
 using Store.State.Requests;
 using Store.State.Views;
@@ -31,6 +30,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// total memory of such responses.
     /// </summary>
     const long SmallResponseBytes = 128 << 10;
+
+    /// <summary>The estimated size above which a range is read while it is sent.</summary>
+    const long MaxBufferedBytes = 1 << 20;
 
     /// <summary>
     /// The maximum number of keys that a request can scan without a permit. A scan of this size takes at most one
@@ -61,19 +63,19 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
 
         if (node.View.IsLocked(request) && await WaitUntilUnlockedAsync(request, call) is null)
             return StoreError.Timeout;
-        var (rows, bytes) = Estimate(request);
-        if (bytes > StreamedRange.MemoryBytes)
-            return await StreamRangeAsync(request, rows, call);
-
+        var bytes = EstimateBytes(request);
         FairLimiter.Permit permit = default;
-        if (bytes > 0)
-            permit = await call.AcquireAsync(memory, bytes);
+        // A streamed response needs no reservation, so a range does not wait for memory that others hold.
+        if (bytes > MaxBufferedBytes || (bytes > 0 && !memory.TryAcquire(call.Client, bytes, call.Http, out permit)))
+            return await StreamRangeAsync(request, call);
         // The response takes ownership of the permit. If no response is created, including when the read throws, the
         // permit must be released here or it would leak.
         var hasResponse = false;
         try
         {
-            using var scanPermit = await AcquireScanAsync(request, call);
+            using var scanPermit = RequestValidation.RequiresFullScan(request)
+                ? await AcquireScanAsync(flow, node.View, request, call)
+                : default;
             var result = node.View.Range(request, Math.Max(SmallResponseBytes, 4 * bytes));
             if (result.Error == StoreError.None)
             {
@@ -90,24 +92,22 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
                 permit.Dispose();
         }
         // The values are larger than estimated, or the keys have just been locked. A streamed response handles both.
-        return await StreamRangeAsync(request, rows, call);
+        return await StreamRangeAsync(request, call);
     }
 
     /// <summary>
     /// Streams a large range. Rows are read as the response is written, instead of being buffered first.
     /// </summary>
-    /// <param name="rows">
-    /// The estimated number of rows. If the range is sorted or filtered, each row is kept in memory without its value.
-    /// </param>
-    async ValueTask<RpcResult> StreamRangeAsync(RangeRequest request, long rows, RpcCall call)
+    async ValueTask<RpcResult> StreamRangeAsync(RangeRequest request, RpcCall call)
     {
-        var permit = await call.AcquireAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
+        var pages = new RangePageWriter(call, memory, request);
+        await pages.ReserveAsync(node.View);
         PinnedView? view = null;
         var hasResponse = false;
         try
         {
-            using var scanPermit = await AcquireScanAsync(request, call);
             view = await flow.PinnedViews.PinAsync(node, call.Http, request);
+            using var scanPermit = await AcquireScanAsync(flow, view.View, request, call);
             // A response cannot fail with an error status in the middle of a message, so check for corruption before
             // sending.
             if (node.Condition != StateCondition.Healthy)
@@ -117,33 +117,36 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
                 return error;
             hasResponse = true;
             var encoder = new RangeEncoder(identity, range!.Revision, node.Status, range.More, range.Count);
-            return RpcResult.Of(new StreamedRange(encoder, view, range, call.Keyspace, permit));
+            return RpcResult.Of(new StreamedRange(encoder, view, range, pages));
         }
         finally
         {
             if (!hasResponse)
             {
                 view?.Dispose();
-                permit.Dispose();
+                pages.Dispose();
             }
         }
     }
 
     /// <summary>
-    /// Acquires a scan permit if the request sorts or filters many keys. Even if the request returns only the first of
-    /// a million sorted keys, all of the keys must be scanned, possibly from disk. A few such requests would exhaust
-    /// the thread pool. A request never waits for another resource while it holds a scan permit.
+    /// Acquires a scan permit if sorting, filtering or measuring the range visits many keys or loads rows. A few such
+    /// requests would exhaust the thread pool. A request never waits for another resource while it holds the permit.
     /// </summary>
-    ValueTask<FairLimiter.Permit> AcquireScanAsync(RangeRequest request, RpcCall call) =>
-        RequestValidation.RequiresFullScan(request) && node.View.CountKeysInRange(request) > MaxKeysScannedWithoutPermit
-            ? call.AcquireAsync(flow.Work.Scans)
+    internal static ValueTask<FairLimiter.Permit> AcquireScanAsync(
+        FlowController flow,
+        StateView view,
+        RangeRequest request,
+        RpcCall call
+    ) =>
+        request is { SortTarget: RangeRequest.Types.SortTarget.Value } or { Revision: > 0 }
+        || view.CountKeysInRange(request) > MaxKeysScannedWithoutPermit
+            ? call.AcquireAsync(flow.Scheduler.Scans)
             : default;
 
     public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
         KvMetrics.Puts.Add();
-        if (node.View.LargeLeases.KeyCountOf(request.Lease) >= maxDeletedKeys)
-            return new(StoreError.LeaseTooLarge);
         return ProposeWithCostCheckAsync(new() { Put = request }, call);
     }
 
@@ -180,11 +183,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
     {
         KvMetrics.Txns.Add();
-        if (node.View.LargeLeases.KeyCountOf(request) >= maxDeletedKeys)
-            return new(StoreError.LeaseTooLarge);
-        var cost = node.View.EstimateCost(request, memory.Budget);
-        if (cost.KeyVisits > CommandCost.MaxKeyVisits)
-            return new(StoreError.TransactionTooLong);
+        // The steps of a lock or an election are transactions that the pipeline has not seen.
+        var cost = ReferenceEquals(request, call.Request) ? call.Cost : node.View.EstimateCost(request, memory.Budget);
         return IsCheap(cost) ? RunTxnAsync(request, call) : RunExpensiveTxnAsync(cost, request, call);
     }
 
@@ -194,8 +194,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, RpcCall call)
     {
+        var isReadOnly = RequestValidation.IsReadOnly(request);
         if (
-            RequestValidation.IsReadOnly(request)
+            isReadOnly
             || (
                 call.Credentials.IsAnonymous
                 && node.View.Cluster is { IsFull: false, IsCorrupt: false }
@@ -206,7 +207,15 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             var ready = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
             if (ready != StoreError.None)
                 return ready;
-            if (node.View.Txn(request, memory.Budget) is { } read)
+            var read = node.View.Txn(request, memory.Budget);
+            // A read is not charged as a write, so it must wait for its keys here instead of in the log.
+            while (read is null && isReadOnly)
+            {
+                if (await WaitUntilUnlockedAsync(request, call) is not { } unlocked)
+                    return StoreError.Timeout;
+                read = unlocked.Txn(request, memory.Budget);
+            }
+            if (read is not null)
             {
                 if (read.Error != StoreError.None)
                     return read.Error;
@@ -242,26 +251,20 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         && cost.Deletions <= maxDeletedKeys
         && cost.KeyVisits <= MaxKeysScannedWithoutPermit;
 
-    ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call)
-    {
-        var cost = CommandTable.EstimateCost(node.View, command, memory.Budget);
-        return IsCheap(cost) ? node.ProposeAsync(command, call, identity) : ProposeExpensiveAsync(cost, command, call);
-    }
+    ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call) =>
+        IsCheap(call.Cost) ? node.ProposeAsync(command, call, identity) : ProposeExpensiveAsync(command, call);
 
-    ValueTask<RpcResult> ProposeExpensiveAsync(CommandCost cost, Command command, RpcCall call) =>
-        RunExpensiveAsync(cost, call, () => node.ProposeAsync(command, call, identity));
+    ValueTask<RpcResult> ProposeExpensiveAsync(Command command, RpcCall call) =>
+        RunExpensiveAsync(call.Cost, call, () => node.ProposeAsync(command, call, identity));
 
     /// <summary>
-    /// Runs an expensive command, or rejects it if it exceeds the memory limits of this member. The limits must be
-    /// checked before the command is proposed, because every member must apply each log entry and may have to replay it
-    /// at every restart. An admitted command holds a memory permit until its response is sent.
+    /// Runs an expensive command, which holds a memory permit until its response is sent. The state machine enforces
+    /// the limits, so rejecting the command here only saves its log entry.
     /// </summary>
     async ValueTask<RpcResult> RunExpensiveAsync(CommandCost cost, RpcCall call, Func<ValueTask<RpcResult>> run)
     {
-        if (cost.ResponseCost > memory.Budget)
-            return StoreError.ResponseTooLarge;
-        if (cost.Deletions > maxDeletedKeys)
-            return StoreError.TooManyDeletions;
+        if (cost.Check(memory.Budget, maxDeletedKeys) is not StoreError.None and var excess)
+            return excess;
         // Scanning keys blocks all other writes. A transaction is charged the same fraction of the memory budget as it
         // uses of the scan limit, so that transactions at the limit run one at a time.
         var scanCost = memory.Budget * cost.KeyVisits / CommandCost.MaxKeyVisits;
@@ -269,6 +272,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     }
 
     ValueTask<StateView?> WaitUntilUnlockedAsync(RangeRequest request, RpcCall call) =>
+        node.UnlockedViewAsync(view => view.IsLocked(request), call.Aborted);
+
+    ValueTask<StateView?> WaitUntilUnlockedAsync(TxnRequest request, RpcCall call) =>
         node.UnlockedViewAsync(view => view.IsLocked(request), call.Aborted);
 
     async ValueTask<StoreError> WaitUntilReadableAsync(bool serializable, RpcCall call)
@@ -288,16 +294,14 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     }
 
     /// <summary>
-    /// Estimates the number of rows and bytes that a range request returns. The estimated size is zero if the request
+    /// Estimates the number of bytes that a range request returns. The estimated size is zero if the request
     /// itself guarantees a small result. Otherwise, the keys in the range are counted in the index in O(log n) time,
     /// and the count is multiplied by the average size of a live key and its value.
     /// </summary>
-    (long Rows, long Bytes) Estimate(RangeRequest request)
+    long EstimateBytes(RangeRequest request)
     {
-        if (request.RangeEnd.IsEmpty || request.CountOnly)
-            return (1, 0);
-        if (request.Limit is > 0 and <= MaxRowsWithoutPermit)
-            return (request.Limit, 0);
+        if (request.RangeEnd.IsEmpty || request.CountOnly || request.Limit is > 0 and <= MaxRowsWithoutPermit)
+            return 0;
         var view = node.View;
         var count = new RangeRequest
         {
@@ -308,6 +312,6 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         var rows = view.IsLocked(count) ? view.CountKeysInRange(count) : view.Range(count).Count;
         if (request.Limit > 0)
             rows = Math.Min(rows, request.Limit);
-        return (rows, rows <= MaxRowsWithoutPermit ? 0 : view.LiveBytes / Math.Max(1, view.KeyCount) * rows);
+        return rows <= MaxRowsWithoutPermit ? 0 : view.LiveBytes / Math.Max(1, view.KeyCount) * rows;
     }
 }

@@ -64,22 +64,22 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         IReadOnlyList<ReadOnlyMemory<byte>> rows,
         Keyspace keyspace,
         SendTimeout timeout,
-        int chunkBytes,
-        CancellationToken cancellationToken = default
+        int chunkBytes
     )
     {
         for (var next = 0; next < rows.Count; )
         {
-            var unflushed = writer.UnflushedBytes;
             next = WriteBatch(writer, rows, keyspace, next);
-            // The writer of an aborted stream discards its data and never waits. Kestrel cancels the request only
-            // later, from the thread pool, which encoders that did not stop here would occupy.
-            if (writer.UnflushedBytes == unflushed)
-                throw new OperationCanceledException("the client has disconnected");
-            if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer, cancellationToken))
+            if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer))
                 return false;
         }
         return true;
+    }
+
+    public static void WriteRows(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace)
+    {
+        for (var next = 0; next < rows.Count; )
+            next = WriteBatch(writer, rows, keyspace, next);
     }
 
     public void WriteHeader(PipeWriter writer)
@@ -130,7 +130,12 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
             keyspace.WriteForClient(row, span[written..]);
             written += length;
         }
+        var unflushed = writer.UnflushedBytes;
         writer.Advance(written);
+        // The writer of an aborted stream discards its data and never waits. Kestrel cancels the request only later,
+        // from the thread pool, which encoders that did not stop here would occupy.
+        if (writer.UnflushedBytes == unflushed)
+            throw new OperationCanceledException("the client has disconnected");
         return end;
     }
 

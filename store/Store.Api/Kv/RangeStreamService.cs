@@ -8,6 +8,7 @@ using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Engine;
 using Store.State.Mvcc;
+using Store.State.Requests;
 using Store.State.Views;
 
 namespace Store.Api.Kv;
@@ -29,43 +30,49 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
             throw StatusMapping.ToException(error);
         if (!request.Serializable)
             node.CheckServes(call).ThrowIfFailed();
-        // Reserve memory for one chunk, its copy in the connection's buffer, and the row metadata of a sorted range.
-        using var permit = await call.AcquireAsync(
-            flow.Bytes.Responses,
-            4L * options.MaxRequestBytes + StreamedRange.SortBufferBytes(request, node.View.KeyCount)
-        );
+        using var pages = new RangePageWriter(call, flow.Bytes.Responses, request);
+        await pages.ReserveAsync(node.View);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http, request);
         call.Stream!.ThrowIfRevoked();
         var budget = flow.Bytes.Responses.Budget;
-        RangeChunks.Begin(view, request, options.MaxRequestBytes, budget, out var chunks).ThrowIfFailed();
-        while (chunks!.Next() is { } chunk)
+        RangeChunks? chunks;
+        using (
+            RequestValidation.RequiresFullScan(request)
+                ? await KvService.AcquireScanAsync(flow, view.View, request, call)
+                : default
+        )
+            RangeChunks
+                .Begin(view, request, options.MaxRequestBytes, budget, out chunks, call.Keyspace)
+                .ThrowIfFailed();
+        while (await NextAsync(chunks!, request, call) is { } chunk)
         {
-            if (!await SendAsync(chunk, view.View.Revision, call))
+            if (!await SendAsync(chunk, view.View.Revision, pages, call))
                 return;
         }
     }
 
+    /// <summary>
+    /// Measuring old rows loads their values, which the size of a chunk bounds only if they are sent.
+    /// </summary>
+    async ValueTask<RangeChunk?> NextAsync(RangeChunks chunks, RangeRequest request, RpcCall call)
+    {
+        using var permit = request is { Revision: > 0, KeysOnly: true }
+            ? await call.AcquireAsync(flow.Scheduler.Scans)
+            : default;
+        return chunks.Next();
+    }
+
     /// <summary>Sends one chunk. Returns <c>false</c> if the client has disconnected.</summary>
-    async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RpcCall call)
+    async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RangePageWriter pages, RpcCall call)
     {
         var writer = call.Http.Response.BodyWriter;
         var timeout = flow.SendTimeout;
         // Only the last chunk includes the header and the count.
         RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, node.Status, chunk.More, chunk.Count) : null;
-        var size = RangeEncoder.RowBytes(chunk.KeyValues, call.Keyspace) + (envelope?.EnvelopeBytes ?? 0);
+        var size = chunk.Rows.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
         WriteStart(writer, size);
         envelope?.WriteHeader(writer);
-        var rows = chunk.KeyValues;
-        if (
-            !await RangeEncoder.WriteRowsAsync(
-                writer,
-                rows,
-                call.Keyspace,
-                timeout,
-                EncodedResponse.FlushBytes,
-                call.Aborted
-            )
-        )
+        if (!await pages.WriteAsync(chunk.Rows, writer, timeout))
             return false;
         envelope?.WriteTail(writer);
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);

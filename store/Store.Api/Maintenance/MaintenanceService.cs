@@ -204,7 +204,7 @@ public sealed class MaintenanceService(
     /// </summary>
     async Task<HashResult> ComputeHashAsync(StateView view, Revision revision, RpcCall call)
     {
-        using var permit = await call.AcquireAsync(flow.Work.Hashes, 1);
+        using var permit = await call.AcquireAsync(flow.Snapshots, 1);
         var aborted = call.Aborted;
         return await Task.Run(() => view.HashKvCancelable(revision, () => aborted.IsCancellationRequested), aborted);
     }

@@ -46,7 +46,7 @@ public sealed class SnapshotService(INode node, MemberIdentity identity, FlowCon
     async Task StreamAsync(RpcCall call, Func<PinnedView, IReadOnlyList<BackendBucket>> bucketsOf)
     {
         var started = Stopwatch.GetTimestamp();
-        using var permit = await call.AcquireAsync(flow.Work.Snapshots);
+        using var permit = await call.AcquireAsync(flow.Snapshots);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
         var buckets = await Task.Run(() => bucketsOf(view), call.Aborted);

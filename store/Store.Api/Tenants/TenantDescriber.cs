@@ -31,11 +31,15 @@ public static class TenantDescriber
             EffectiveLimits = view.Auth.Tenants.LimitsOf(tenant).ToMessage(),
             Endpoint = record.Endpoint is { ServerNames.Count: > 0 } own ? PublicPart(own, withCertificates) : null,
             State = tenant.State,
-            Suspended = tenant.IsSuspended,
+            Suspended = tenant.Record.Suspended,
+            SuspendedByOwner = tenant.Record.SuspendedByOwner,
             Operation = tenant.IsFenced
                 ? new(record.Operation) { ChangedKeys = usage.OperationChanges }
                 : record.Operation,
             UsedBytes = usage.Bytes,
+            MemoryBytes = usage.ResidentBytes,
+            MemoryAllowanceBytes = EffectiveLimits.Encode(view.MemoryAllowanceOf(tenant)),
+            DataAllowanceBytes = EffectiveLimits.Encode(view.DataAllowanceOf(tenant)),
             Keys = usage.Keys,
             Leases = usage.Leases,
             HistoryBytes = usage.History.Bytes,

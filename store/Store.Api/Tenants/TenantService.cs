@@ -6,6 +6,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
+using Store.Rpc.Monitoring;
 using Store.State;
 using Store.State.Keyspaces;
 using Store.State.Views;
@@ -13,7 +14,7 @@ using Store.State.Views;
 namespace Store.Api.Tenants;
 
 /// <summary>Implements the methods of <c>storecluster.tenant.TenantService</c> that manage tenants.</summary>
-public sealed class TenantService(MemberIdentity identity, INode node, ApiOptions options)
+public sealed class TenantService(MemberIdentity identity, INode node, ApiOptions options, TenantActivity activity)
 {
     const int SeedBytes = 16;
 
@@ -78,7 +79,7 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
             new TenantListResponse
             {
                 Header = Header(view),
-                Tenants = { page.Select(tenant => TenantDescriber.Describe(view, tenant, withCertificates: false)) },
+                Tenants = { page.Select(tenant => DescribeWithLoad(view, tenant)) },
                 More = request.Limit > 0 && remaining.Count > request.Limit,
                 Settings = SettingsOf(view),
                 ConfiguredDefaultLimits = tenants.Catalog.Settings?.DefaultLimits ?? new(),
@@ -110,6 +111,13 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
     {
         var command = new Command { Tenant = tenant };
         return TenantErrors.Explain(await node.ProposeAsync(command, call, identity), command, node.View);
+    }
+
+    TenantInfo DescribeWithLoad(StateView view, Tenant tenant)
+    {
+        var info = TenantDescriber.Describe(view, tenant, withCertificates: false);
+        info.Load = activity.LoadOf(tenant);
+        return info;
     }
 
     static TenantSettings SettingsOf(StateView view) =>

@@ -37,8 +37,8 @@ public sealed class SimpleTokens : ITokens
 
     /// <summary>Creates the token store and subscribes to token grants.</summary>
     /// <param name="maxBytes">
-    /// The memory limit for tokens. If the limit is exceeded, the least recently used tokens expire early and their
-    /// clients must authenticate again.
+    /// The memory limit for tokens. If the limit is exceeded, the users with the most tokens lose their least
+    /// recently used ones, so that one tenant cannot log out the others.
     /// </param>
     public SimpleTokens(INode node, TimeSpan timeToLive, long maxBytes, TimeProvider time)
     {
@@ -122,7 +122,12 @@ public sealed class SimpleTokens : ITokens
                 bytes += entry.Value.Bytes;
         if (bytes < maxBytes)
             return;
-        foreach (var entry in tokens.ToArray().OrderBy(entry => entry.Value.LastSeen))
+        var byRank = tokens
+            .ToArray()
+            .OrderByDescending(entry => entry.Value.LastSeen)
+            .GroupBy(entry => entry.Value.User)
+            .SelectMany(user => user.Index());
+        foreach (var (_, entry) in byRank.OrderBy(each => (-each.Index, each.Item.Value.LastSeen)))
             if (bytes > maxBytes / 8 * 7 && tokens.TryRemove(entry))
                 bytes -= entry.Value.Bytes;
     }

@@ -42,10 +42,10 @@ public sealed class WatchService(
             () => stream.IsAuthorized && !stream.IsOutdated()
         )
         {
-            Limiter = flow.Requests.For(http),
-            TenantLimiter = flow.TenantWatches.For(http),
+            Limiter = flow.Scheduler.Seats.For(http),
+
             WatchLimit = new(call, node),
-            DiskLimiter = flow.Work.PastEvents.For(http),
+            DiskLimiter = flow.Scheduler.Scans.For(http),
             Memory = call.Connection?.Memory,
             CurrentKeyspace = () => KeyspaceOf(node.View, call.Tenant?.Id ?? 0),
         };

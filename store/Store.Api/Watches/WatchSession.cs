@@ -72,9 +72,6 @@ sealed class WatchSession : IDisposable
     /// </summary>
     public ClientLimiter Limiter { get; init; }
 
-    /// <summary>Replaces <see cref="Limiter"/> once the client is known to belong to a tenant.</summary>
-    public ClientLimiter TenantLimiter { get; init; }
-
     /// <summary>The watch limit of the client's tenant, or <c>null</c> for no limit.</summary>
     public TenantWatchLimit? WatchLimit { get; init; }
 
@@ -128,7 +125,7 @@ sealed class WatchSession : IDisposable
         {
             if (Memory is not null && !await Memory.WaitForCapacityAsync(TimeSpan.MaxValue, cancellationToken))
                 return;
-            var limiter = tenantSince == 0 ? Limiter : TenantLimiter;
+            var limiter = Limiter;
             if (readsDisk)
             {
                 // Yield to other queued work, because the previous iterations may have completed without waiting for a

@@ -23,6 +23,7 @@ public static class TenantCommands
         {
             TenantEditCommands.CreateCommand(),
             TenantListCommand.Create(),
+            TenantTopCommand.Create(),
             TenantShowCommand.Create(),
             TenantEditCommands.UpdateCommand(),
             TenantSuspendCommands.SuspendCommand(),

@@ -12,7 +12,7 @@ static class TenantFormat
     public static string Name(TenantInfo tenant) => ControlCharacters.Escape(tenant.Name);
 
     public static string State(TenantInfo tenant) =>
-        !tenant.Suspended ? $"{tenant.State}"
+        !tenant.Suspended && !tenant.SuspendedByOwner ? $"{tenant.State}"
         : tenant.State == TenantState.Active ? "Suspended"
         : $"{tenant.State},Suspended";
 
@@ -20,6 +20,11 @@ static class TenantFormat
         tenant.Users.Count > 0 ? ControlCharacters.Escape(string.Join(',', tenant.Users.Select(User))) : "none";
 
     public static string Size(long limit) => limit < 0 ? "unlimited" : ByteSize.FormatBinary(limit);
+
+    public static string Memory(TenantInfo tenant) =>
+        $"{Size(tenant.MemoryBytes)} of {Size(tenant.MemoryAllowanceBytes)}";
+
+    public static string Data(TenantInfo tenant) => $"{Size(tenant.UsedBytes)} of {Size(tenant.DataAllowanceBytes)}";
 
     public static bool IsOvercommitted(TenantListResponse list) =>
         list.ClusterQuotaBytes > 0 && list.CommittedBytes > list.ClusterQuotaBytes;
@@ -30,8 +35,8 @@ static class TenantFormat
             list.ClusterQuotaBytes <= 0 ? ", and the cluster has no quota."
             : IsOvercommitted(list)
                 ? $", which overcommits the cluster's quota of {Size(list.ClusterQuotaBytes)} by"
-                    + $" {Size(list.CommittedBytes - list.ClusterQuotaBytes)}. If the cluster fills up, all tenants'"
-                    + " writes fail."
+                    + $" {Size(list.CommittedBytes - list.ClusterQuotaBytes)}. As the cluster fills up, tenants get"
+                    + " less than their quotas."
             : $" of the cluster's {Size(list.ClusterQuotaBytes)}."
         );
 

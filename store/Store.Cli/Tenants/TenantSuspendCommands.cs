@@ -31,8 +31,11 @@ static class TenantSuspendCommands
         // The change would have no effect on the cluster that serves the tenant.
         await run.RejectIfMovingAsync((await run.GetAsync()).Tenant);
         var request = new TenantUpdateRequest { Name = run.Name, Suspended = suspends };
+        if (!suspends)
+            request.SuspendedByOwner = false;
         var response = await run.CallAsync((tenants, options) => tenants.UpdateAsync(request, options));
-        await run.WarnIfManagedAsync(response.Tenant);
+        if (!suspends)
+            await run.WarnIfManagedAsync(response.Tenant);
         var verb = suspends ? "Suspended" : "Resumed";
         return run.Report(response, $"{verb} tenant {TenantFormat.Name(response.Tenant)}.");
     }

@@ -26,7 +26,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        using var permit = await call.AcquireAsync(flow.Work.Snapshots);
+        using var permit = await call.AcquireAsync(flow.Snapshots);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
         var now = TimedRevision.After(view.RevisionTimes.Last(view.View.Revision), view.View.Revision, node.Clock);

@@ -69,7 +69,7 @@ public sealed class HistoryContextFactory(
             // The tenant may have been fenced since the call was authorized, and the view may contain half a restore.
             KeyspaceState.RejectionOf(view.View.Auth.TenantOf(call.Credentials.User)).ThrowIfFailed();
             var clock = node.Clock;
-            return new(call, view, flow.Bytes.Responses, flow.Work.Scans, memory)
+            return new(call, view, flow.Bytes.Responses, flow.Scheduler.Scans, memory)
             {
                 Reader = new(view, clock.WallMs, PageBytes) { Clock = clock, Scope = ScopeOf(call, view.View, keys) },
                 Header = identity.Header(view.View.Revision, node.Status),

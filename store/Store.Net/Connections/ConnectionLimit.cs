@@ -18,7 +18,7 @@ namespace Store.Net.Connections;
 /// least likely to have timed out.</para>
 /// <para>No client can lock out other clients. If too many connections are pending, the source address with the most
 /// pending connections loses its oldest connection. A waiting connection can evict an idle connection. It can also
-/// evict a connection from an address that has more than twice as many open connections as its own address.</para>
+/// evict a connection of an address or tenant that has more than twice as many as its own address.</para>
 /// </remarks>
 /// <param name="maxBytes">
 /// The memory limit in bytes. Three quarters are reserved for open connections and one quarter for pending connections.
@@ -162,6 +162,17 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         }
     }
 
+    internal void Assign(ConnectionSlot slot, object owner)
+    {
+        lock (gate)
+        {
+            if (!open.Remove(slot.Open))
+                return;
+            slot.Owner = owner;
+            slot.Open = open.Add(slot);
+        }
+    }
+
     internal void Release(ConnectionSlot slot)
     {
         lock (gate)
@@ -253,7 +264,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         for (var i = Math.Min(MaxSweepLength, sweep.Count); i > 0; i--)
         {
             var next = sweep.First!;
-            if (next.Value.Activity.IsIdleFor(idleAfter) && open.CountOf(next.Value.Source) >= ownCount)
+            if (next.Value.Activity.IsIdleFor(idleAfter) && open.CountOf(next.Value.Owner) >= ownCount)
                 return next.Value;
             sweep.Remove(next);
             sweep.AddLast(next);

@@ -29,6 +29,11 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
 
     internal long ClosedCountAtAccept { get; set; }
 
+    internal object Owner
+    {
+        get => field ?? Source;
+        set;
+    }
     internal int Bytes { get; set; }
 
     internal bool HasHandshakePermit { get; set; }
@@ -61,6 +66,12 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
 
     /// <summary>Releases the handshake permit. This method is idempotent.</summary>
     public void ReleaseHandshakePermit() => limit.ReleaseHandshakePermit(this);
+
+    /// <summary>
+    /// Counts the open connection toward a tenant instead of its address. A tenant can have many addresses, and can
+    /// share one with other tenants.
+    /// </summary>
+    public void AssignTo(object tenant) => limit.Assign(this, tenant);
 
     /// <summary>
     /// Logs why the member closes the connection. Only the first reason is logged, because later ones result from it.

@@ -1,14 +1,12 @@
-using System.Net;
-
 namespace Store.Net.Connections;
 
 /// <summary>
-/// Groups connections by source address, oldest first. Every operation takes constant time, including finding the
-/// source with the most connections. This class is not thread-safe.
+/// Groups connections by their source address or tenant, oldest first. Every operation takes constant time, including
+/// finding the source with the most connections. This class is not thread-safe.
 /// </summary>
 sealed class ConnectionsBySource
 {
-    readonly Dictionary<IPAddress, LinkedListNode<LinkedList<ConnectionSlot>>> groups = [];
+    readonly Dictionary<object, LinkedListNode<LinkedList<ConnectionSlot>>> groups = [];
     readonly Dictionary<int, LinkedList<LinkedList<ConnectionSlot>>> groupsBySize = [];
     int largestSize;
 
@@ -17,17 +15,17 @@ sealed class ConnectionsBySource
     /// <summary>The largest group of connections from one source, or <c>null</c> if the collection is empty.</summary>
     public LinkedList<ConnectionSlot>? Largest => groupsBySize.GetValueOrDefault(largestSize)?.First!.Value;
 
-    public LinkedList<ConnectionSlot>? Find(IPAddress source) => groups.GetValueOrDefault(source)?.Value;
+    public LinkedList<ConnectionSlot>? Find(object source) => groups.GetValueOrDefault(source)?.Value;
 
-    public int CountOf(IPAddress source) => Find(source)?.Count ?? 0;
+    public int CountOf(object source) => Find(source)?.Count ?? 0;
 
     /// <summary>Adds a connection and returns the handle to pass to <see cref="Remove"/>.</summary>
     public LinkedListNode<ConnectionSlot> Add(ConnectionSlot slot)
     {
-        if (groups.TryGetValue(slot.Source, out var group))
+        if (groups.TryGetValue(slot.Owner, out var group))
             Unrank(group);
         else
-            groups[slot.Source] = group = new([]);
+            groups[slot.Owner] = group = new([]);
         var handle = group.Value.AddLast(slot);
         Rank(group);
         largestSize = Math.Max(largestSize, group.Value.Count);
@@ -42,11 +40,11 @@ sealed class ConnectionsBySource
     {
         if (handle?.List is null)
             return false;
-        var group = groups[handle.Value.Source];
+        var group = groups[handle.Value.Owner];
         Unrank(group);
         group.Value.Remove(handle);
         if (group.Value.Count == 0)
-            groups.Remove(handle.Value.Source);
+            groups.Remove(handle.Value.Owner);
         else
             Rank(group);
         if (!groupsBySize.ContainsKey(largestSize))

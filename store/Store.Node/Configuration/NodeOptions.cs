@@ -19,6 +19,9 @@ public record NodeOptions
     public required string Name { get; init; }
     public required string DataDirectory { get; init; }
 
+    /// <inheritdoc cref="StateOptions.SkippedEntries"/>
+    public ImmutableArray<EntryFingerprint> SkippedEntries { get; init; } = [];
+
     /// <summary>The WAL directory, or <c>null</c> to store the WAL in the data directory.</summary>
     public string? WalDirectory { get; init; }
     public required ImmutableArray<string> AdvertiseClientUrls { get; init; }
@@ -120,8 +123,10 @@ public record NodeOptions
         {
             QuotaBytes = QuotaBytes,
             SliceKeys = SliceKeys,
+            SkippedEntries = SkippedEntries,
             RetainsHistory = HistoryRetention > TimeSpan.Zero,
             MaxResponseBytes = MaxReadResponseBytes,
+            MaxDeletedKeys = Memory.DeletedKeys,
             MaxResidentBytes = Memory.State,
             ValueCacheBytes = Memory.Values,
             EventTailBytes = Memory.Events,

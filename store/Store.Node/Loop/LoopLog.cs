@@ -151,6 +151,13 @@ static partial class LoopLog
     )]
     public static partial void EntrySkipped(ILogger logger, ulong index);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "cannot apply a committed entry; if every member reports the same entry, see 'Every member stops"
+            + " at the same entry' in the disaster recovery guide"
+    )]
+    public static partial void CannotApply(ILogger logger, string entry);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "added member")]
     public static partial void MemberAdded(
         ILogger logger,

@@ -11,6 +11,7 @@ using Store.Raft.Membership;
 using Store.Raft.Messages;
 using Store.State;
 using Store.State.Auth;
+using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Replicas;
 using Store.State.StateMachines;
@@ -272,7 +273,10 @@ public sealed class ReplicaLoop : INode, IDisposable
     internal TimeSpan Monitor()
     {
         pauses.Check();
+        var wasStuck = IsStuck;
         watchdog.Check();
+        if (IsStuck && !wasStuck)
+            ReportUnappliedEntry();
         heartbeatProxy.Check();
         return options.HeartbeatInterval;
     }
@@ -308,8 +312,16 @@ public sealed class ReplicaLoop : INode, IDisposable
         }
         catch (Exception e)
         {
+            if (e is not EngineException)
+                ReportUnappliedEntry();
             Failed(e);
         }
+    }
+
+    void ReportUnappliedEntry()
+    {
+        if (replica.State is { Applying: { } entry, IsCorrupt: false })
+            LoopLog.CannotApply(logger, EntryFingerprint.Of(entry).ToString());
     }
 
     void RunIteration()

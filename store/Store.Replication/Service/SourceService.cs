@@ -21,7 +21,7 @@ public sealed class SourceService(MemberIdentity identity, INode node, FlowContr
 
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
-        using var permit = await call.AcquireAsync(flow.Work.Snapshots);
+        using var permit = await call.AcquireAsync(flow.Snapshots);
         using var pinned = await PinAsync(call);
         var reader = ChangeReader.Open(pinned, request.Identity)
             ?? throw StatusMapping.ToException(StoreError.SourceChanged);

@@ -5,6 +5,7 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Quotas;
 using Store.State.Replicas;
 
 namespace Store.Rpc.Calls;
@@ -26,6 +27,7 @@ public static class NodeCalls
             {
                 command.Username = call.Credentials.User;
                 command.AuthRevision = call.Credentials.Revision;
+                command.MaxKeyVisits = call.MaxKeyVisits;
             }
             call.Trace?.Enter(RequestSteps.WaitingForLeader);
             return node.ProposeAsync(command, call.Trace);
@@ -36,6 +38,7 @@ public static class NodeCalls
         public async ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call, MemberIdentity identity)
         {
             var reply = await node.ProposeAsync(command, call);
+            call.Share?.Additions.Charge(WriteCost.OfExcess(reply.Result?.KeyVisits ?? 0, call.Cost));
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)

@@ -8,6 +8,7 @@ using Store.Rpc.SlowLog;
 using Store.State;
 using Store.State.Auth;
 using Store.State.Keyspaces;
+using Store.State.Requests;
 
 namespace Store.Rpc.Calls;
 
@@ -100,8 +101,14 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The permit from the request limiter, if the call has acquired a permit.</summary>
     public FairLimiter.Permit? Permit { get; set; }
 
-    /// <summary>The permit from <see cref="BulkWrites.Limiter"/>, if the call was throttled.</summary>
-    public FairLimiter.Permit? BulkPermit { get; set; }
+    /// <summary>Completed when the call no longer needs its permit of <see cref="Scheduler.LargeWrites"/>.</summary>
+    public TaskCompletionSource? LargeWriteEnded { get; set; }
+
+    /// <summary>The estimated cost of the current request.</summary>
+    public CommandCost Cost { get; set; }
+
+    /// <summary>The key visits up to which a tenant's transaction has been scheduled, or zero for no limit.</summary>
+    public long MaxKeyVisits { get; set; }
 
     /// <summary>
     /// Charges memory to the client until the call completes. Returns <c>false</c> if the client has exhausted its
@@ -149,7 +156,7 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
         CancellationToken? cancellationToken = null
     )
     {
-        var permit = limiter.AcquireAsync(Client, cost, cancellationToken ?? Aborted);
+        var permit = limiter.AcquireAsync(Client, cost, http, cancellationToken ?? Aborted);
         return Trace?.RecordWaitAsync(permit) ?? permit;
     }
 

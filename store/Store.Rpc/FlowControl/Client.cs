@@ -18,6 +18,11 @@ public sealed class Client(string name)
     /// <summary>The name of the client, such as "user alice", "certificate api", or "address 10.0.0.7".</summary>
     public string Name => name;
 
+    public bool IsTenant { get; init; }
+
+    /// <summary>Whether the client is a user or a certificate outside all tenants.</summary>
+    public bool IsAuthenticated { get; init; }
+
     /// <summary>
     /// The number of requests that have been read from connections and are still waiting for a thread.
     /// </summary>
@@ -43,7 +48,8 @@ public sealed class Client(string name)
     /// <summary>The timestamp of the most recent lookup of this client.</summary>
     public long LastSeenTimestamp { get; set; }
 
-    public FairShare ShareOf(FairLimiter limiter) => shares.GetOrAdd(limiter, static _ => new());
+    public FairShare ShareOf(FairLimiter limiter) =>
+        shares.GetOrAdd(limiter, static (_, isTenant) => new FairShare(isTenant), IsTenant);
 
     public void AddUnstarted(int requests) => Interlocked.Add(ref unstarted, requests);
 

@@ -64,7 +64,14 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     /// </summary>
     public Client CurrentClient => Share?.Client ?? known?.User ?? Peer;
 
-    Client Peer => peer ??= clients.GetOrAdd(NameOf(connection));
+    Client Peer =>
+        peer ??= CertificateName is { Length: > 0 } name
+            ? clients.GetOrAdd("certificate " + name, isAuthenticated: true)
+            : clients.GetOrAdd(AddressOf(connection), isAuthenticated: false);
+
+    /// <summary>The name is ignored on a tenant's endpoint, because the tenant's CA can issue any name.</summary>
+    string? CertificateName =>
+        PinnedTenant is null ? connection.Features.Get<ClientCertificateName>()?.CommonName : null;
 
     /// <summary>Counts requests whose headers have been passed to Kestrel.</summary>
     public void AddUnstarted(int requests)
@@ -150,6 +157,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     /// </summary>
     public bool TryJoin(TenantShare share, long maxConnections)
     {
+        slot?.AssignTo(share);
         lock (gate)
         {
             if (counted == share || isClosed)
@@ -227,17 +235,11 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     public void SetAuthenticatedUser(string token, string user)
     {
         if (known?.Token != token)
-            known = new(token, clients.GetOrAdd("user " + user));
+            known = new(token, clients.GetOrAdd("user " + user, isAuthenticated: true));
     }
 
-    static string NameOf(ConnectionContext connection)
+    static string AddressOf(ConnectionContext connection)
     {
-        // A tenant's CA can issue any name.
-        if (
-            connection.Features.Get<VirtualHost>() is null
-            && connection.Features.Get<ClientCertificateName>() is { CommonName: { Length: > 0 } name }
-        )
-            return "certificate " + name;
         if (connection.RemoteEndPoint is not IPEndPoint { Address: var address })
             return "local";
         if (address.IsIPv4MappedToIPv6)

@@ -33,10 +33,14 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
     /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
     public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
 
-    public Client GetOrAdd(string name)
+    public Client GetOrAdd(string name, bool isAuthenticated)
     {
         EvictIfDue();
-        var client = clients.GetOrAdd(name, static name => new(name));
+        var client = clients.GetOrAdd(
+            name,
+            static (name, known) => new(name) { IsAuthenticated = known },
+            isAuthenticated
+        );
         client.LastSeenTimestamp = time.GetTimestamp();
         return client;
     }

@@ -10,8 +10,15 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
 {
     const int MaxQueueLength = 4096;
 
+    static readonly TimeSpan PreemptionInterval = TimeSpan.FromMilliseconds(50);
+
     readonly Lock gate = new();
     readonly FairQueue queue = new(limits);
+    readonly Preemption preemption = new(time);
+    bool isPreempting;
+
+    /// <summary>Selects the clients that are subject to <see cref="Preemption"/>, if any.</summary>
+    public Func<Client, bool>? Preempts { get; init; }
 
     /// <summary>The maximum capacity that one client can hold.</summary>
     public long Budget => limits.PerClient;
@@ -26,8 +33,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     }
 
     /// <summary>Binds the limiter to the client that sent a request.</summary>
-    public ClientLimiter For(HttpContext http) =>
-        new(this, ClientConnection.GetClient(http)) { Connection = http.Features.Get<ClientConnection>() };
+    public ClientLimiter For(HttpContext http) => new(this, ClientConnection.GetClient(http)) { Request = http };
 
     /// <summary>Returns whether the client's next request should be rejected instead of queued.</summary>
     public bool IsQueueFull(Client client) => client.ShareOf(this).Waiting >= MaxQueueLength;
@@ -41,11 +47,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     public int Available(Client client, int pending)
     {
         var share = client.ShareOf(this);
-        var used = share.InUse + share.Waiting + pending;
-        if (used < limits.PerClientContended)
-            return (int)(limits.PerClientContended - used);
-        lock (gate)
-            return (int)(queue.LimitOf(share, time.GetTimestamp()) - used);
+        return (int)(queue.LimitOf(share) - share.InUse - share.Waiting - pending);
     }
 
     /// <summary>Acquires a permit without waiting. Returns <c>false</c> if the client would have to wait.</summary>
@@ -55,7 +57,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         cost = Math.Clamp(cost, 0, Budget);
         lock (gate)
         {
-            var acquired = queue.TryAcquire(share, cost, time.GetTimestamp());
+            var acquired = queue.TryAcquire(share, cost);
             permit = acquired ? new(this, share, cost) : default;
             return acquired;
         }
@@ -70,6 +72,41 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         TryAcquire(client, cost, out var permit)
             ? new(permit)
             : new(WaitAsync(new(client.ShareOf(this), Math.Clamp(cost, 0, Budget)), cancellationToken));
+
+    /// <summary>Acquires a permit for a request, which <see cref="Preemption"/> can abort.</summary>
+    /// <param name="request">The permit must be disposed before this request completes.</param>
+    public ValueTask<Permit> AcquireAsync(
+        Client client,
+        long cost,
+        HttpContext? request,
+        CancellationToken cancellationToken
+    )
+    {
+        var permit = AcquireAsync(client, cost, cancellationToken);
+        return request is not null && IsPreemptible(client, cost) ? RegisterAsync(permit, request) : permit;
+    }
+
+    /// <summary>Like <see cref="TryAcquire(Client, long, out Permit)"/>, but subject to preemption.</summary>
+    public bool TryAcquire(Client client, long cost, HttpContext request, out Permit permit)
+    {
+        if (!TryAcquire(client, cost, out permit))
+            return false;
+        if (IsPreemptible(client, cost))
+            permit = Register(permit, request);
+        return true;
+    }
+
+    /// <summary>A single seat is not worth taking back, because every client is guaranteed one.</summary>
+    bool IsPreemptible(Client client, long cost) => cost > 1 && Preempts?.Invoke(client) == true;
+
+    async ValueTask<Permit> RegisterAsync(ValueTask<Permit> permit, HttpContext request) =>
+        Register(await permit, request);
+
+    Permit Register(Permit permit, HttpContext request)
+    {
+        lock (gate)
+            return permit with { Holder = preemption.Add(permit.Share, permit.Cost, request.Abort) };
+    }
 
     async Task<Permit> WaitAsync(Waiter waiter, CancellationToken cancellationToken)
     {
@@ -98,19 +135,40 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         ((Waiter)node.Value).Resume(granted: false);
     }
 
-    void Release(FairShare share, long cost)
+    void Release(in Permit permit)
     {
         lock (gate)
         {
-            queue.Release(share, cost);
+            if (permit.Holder is { } holder)
+                preemption.Remove(holder);
+            queue.Release(permit.Share, permit.Cost);
             GrantWaiting();
         }
     }
 
     void GrantWaiting()
     {
-        while (queue.Waiting > 0 && queue.Next(time.GetTimestamp()) is Waiter next)
+        while (queue.Next() is Waiter next)
             next.Resume(granted: true);
+        if (Preempts is null || isPreempting || queue.Blocked is null)
+            return;
+        isPreempting = true;
+        _ = PreemptAsync();
+    }
+
+    async Task PreemptAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(PreemptionInterval, time);
+            lock (gate)
+            {
+                preemption.MakeRoom(queue);
+                isPreempting = queue.Blocked is not null;
+                if (!isPreempting)
+                    return;
+            }
+        }
     }
 
     /// <summary>
@@ -119,10 +177,16 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     /// </summary>
     public readonly struct Permit(FairLimiter limiter, FairShare share, long cost) : IDisposable
     {
+        internal FairShare Share => share;
+
+        internal long Cost => cost;
+
+        internal LinkedListNode<Preemption.Holder>? Holder { get; init; }
+
         public void Dispose()
         {
             if (cost > 0)
-                limiter.Release(share, cost);
+                limiter.Release(this);
         }
     }
 
@@ -153,9 +217,15 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
 /// </summary>
 public readonly record struct ClientLimiter(FairLimiter? Limiter, Client? Client)
 {
-    /// <summary>The stream's connection, whose tenant may become known only after the stream has started.</summary>
-    public ClientConnection? Connection { get; init; }
+    /// <summary>The stream's request, whose tenant may become known only after the stream has started.</summary>
+    public HttpContext? Request { get; init; }
 
     public ValueTask<FairLimiter.Permit> AcquireAsync(CancellationToken cancellationToken, long cost = 1) =>
-        Limiter?.AcquireAsync(Connection?.Share?.Client ?? Client!, cost, cancellationToken) ?? default;
+        Limiter?.AcquireAsync(
+            Request?.Features.Get<ClientConnection>()?.Share?.Client ?? Client!,
+            cost,
+            Request,
+            cancellationToken
+        )
+        ?? default;
 }

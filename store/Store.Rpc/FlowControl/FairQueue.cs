@@ -1,43 +1,43 @@
 namespace Store.Rpc.FlowControl;
 
-/// <summary>The limits of a <see cref="FairQueue"/>, in the same unit as its costs (requests or bytes).</summary>
-/// <param name="PerClient">The capacity that a client can hold while no other client is active.</param>
-/// <param name="PerClientContended">
-/// The capacity that a client can hold while other clients are active. It bounds the amount of work ahead of a new
-/// client's request.
+/// <summary>The limits of a <see cref="FairQueue"/>, in the same unit as its costs (seats or bytes).</summary>
+/// <param name="Shared">The capacity that any client can use as long as it is free.</param>
+/// <param name="Total">
+/// The hard limit. The capacity above <paramref name="Shared"/> is for clients that hold less than their share.
 /// </param>
-/// <param name="Total">The capacity that all clients can hold in total.</param>
-/// <param name="ContentionWindow">
-/// The number of ticks for which a client counts as active after a request. While the client holds permits, the window
-/// is <see cref="InUseWindowFactor"/> times as long.
-/// </param>
-public readonly record struct FairLimits(long PerClient, long PerClientContended, long Total, long ContentionWindow)
+public readonly record struct FairLimits(long Shared, long Total)
 {
-    public const int InUseWindowFactor = 25;
+    /// <summary>The capacity of one client. It can exceed <see cref="Shared"/> only while no other holds any.</summary>
+    public long PerClient { get; init; } = Shared;
 
-    /// <summary>The capacity that each client can hold even if other clients have exhausted the total.</summary>
-    public long Guaranteed { get; init; }
+    /// <summary>Whether a client gets its share even if the others have reached <see cref="Total"/>.</summary>
+    public bool GuaranteesShares { get; init; }
 }
 
 /// <summary>The state of one client in a <see cref="FairQueue"/>. Only the queue modifies it.</summary>
-public sealed class FairShare
+/// <param name="isTenant">
+/// A tenant never exceeds <see cref="FairLimits.Shared"/> alone, because it would delay the tenants on other members.
+/// </param>
+public sealed class FairShare(bool isTenant = false)
 {
     /// <summary>
-    /// The ID that orders clients with the same virtual time. It is zero until the client's first request.
+    /// The capacity that the client holds. Like <see cref="Waiting"/>, it can be read without a lock.
+    /// </summary>
+    public long InUse { get; internal set; }
+
+    public int Waiting => Queue.Count;
+
+    internal bool IsTenant => isTenant;
+
+    /// <summary>
+    /// The ID that orders clients with the same virtual time. It is zero until the client first waits.
     /// </summary>
     internal long Id { get; set; }
 
-    internal long InUse { get; set; }
-
-    /// <summary>The virtual finish time of the capacity that was most recently granted to this client.</summary>
-    internal long VirtualFinishTime { get; set; }
+    /// <summary>The virtual time at which the client's first waiting entry is due.</summary>
+    internal long DueTime { get; set; }
 
     internal LinkedList<FairQueueEntry> Queue { get; } = [];
-
-    /// <summary>
-    /// The number of queued entries. It can be read without the queue's lock, in which case it may be slightly stale.
-    /// </summary>
-    public int Waiting => Queue.Count;
 }
 
 class FairQueueEntry(FairShare share, long cost)
@@ -48,59 +48,62 @@ class FairQueueEntry(FairShare share, long cost)
 }
 
 /// <summary>
-/// Divides capacity among clients with start-time fair queuing: the client that has received the least capacity is
-/// served next. This class does not read a clock and is not thread-safe.
+/// Divides capacity among clients, and leaves none unused while a client waits for it. Waiting entries are ordered by
+/// self-clocked fair queuing (Golestani, 1994), so cheap entries go first, but expensive ones are never starved. This
+/// class does not read a clock and is not thread-safe.
 /// </summary>
 /// <remarks>
-/// For example, client A keeps 10,000 requests in flight and client B keeps one request in flight. While A is the only
-/// client, it can use up to <see cref="FairLimits.PerClient"/>, so the capacity is never idle. After B's first request,
-/// A's usage drops to <see cref="FairLimits.PerClientContended"/> as its requests complete. B never waits, because it
-/// uses less capacity than A.
+/// For example, 128 seats are shared, and client A holds all of them with thousands of requests waiting. Client B's
+/// request starts at once, because B holds less than its share. A gets no further seat until fewer than 128 are in use,
+/// so it loses one seat, and only while B's request runs. If B also has a backlog, they take turns.
 /// </remarks>
 sealed class FairQueue(FairLimits limits)
 {
     readonly SortedSet<FairShare> waiting = new(
-        Comparer<FairShare>.Create((a, b) => (a.VirtualFinishTime, a.Id).CompareTo((b.VirtualFinishTime, b.Id)))
+        Comparer<FairShare>.Create((a, b) => (a.DueTime, a.Id).CompareTo((b.DueTime, b.Id)))
     );
+
     long inUse;
     long lastShareId;
-
-    /// <summary>The current virtual time, which is the start time of the most recently admitted entry.</summary>
     long virtualTime;
 
-    /// <summary>
-    /// Whether the next entry in line is blocked by the total limit. While this flag is set, later entries must not
-    /// overtake that entry.
-    /// </summary>
-    bool isFull;
-    (FairShare? Share, long At) last;
-    (FairShare? Share, long At) lastOther;
+    /// <summary>The number of clients that hold capacity.</summary>
+    int holders;
 
     public int Waiting { get; private set; }
+
+    /// <summary>
+    /// The entry that is next in line but exceeds the total. No entry that is due later overtakes it.
+    /// </summary>
+    public FairQueueEntry? Blocked { get; private set; }
+
+    /// <summary>The capacity that must be released for <see cref="Blocked"/>.</summary>
+    public long Shortage => Blocked is null ? 0 : inUse + Blocked.Cost - limits.Total;
+
+    /// <summary>Each holder's share. One more is set aside for the next client.</summary>
+    long EqualShare => Math.Max(1, limits.Shared / (holders + 1));
 
     /// <summary>
     /// Acquires the capacity if it is available immediately. If this method returns <c>false</c>, call
     /// <see cref="Enqueue"/> to wait.
     /// </summary>
-    public bool TryAcquire(FairShare share, long cost, long ticks)
+    public bool TryAcquire(FairShare share, long cost)
     {
-        RecordActivity(share, ticks);
-        var isGuaranteed = share.InUse + cost <= limits.Guaranteed;
-        if (share.Queue.Count > 0 || (!isGuaranteed && (isFull || ExceededLimit(share, cost, ticks) != Limit.None)))
+        var dueTime = virtualTime + cost;
+        if (share.Waiting > 0 || !IsEntitled(share, cost) || !Fits(share, cost, dueTime))
             return false;
-        Grant(share, cost);
+        Grant(share, cost, dueTime);
         return true;
     }
 
-    /// <summary>Returns the capacity that a client can currently hold.</summary>
-    public long LimitOf(FairShare share, long ticks) =>
-        IsUncontended(share, ticks) ? limits.PerClient : limits.PerClientContended;
+    /// <summary>Returns the capacity that a client can hold now. Without the lock, the result may be stale.</summary>
+    public long LimitOf(FairShare share) => Math.Min(limits.PerClient, Math.Max(EqualShare, SpareFor(share)));
 
     public LinkedListNode<FairQueueEntry> Enqueue(FairQueueEntry entry)
     {
         var node = entry.Share.Queue.AddLast(entry);
-        if (entry.Share.Queue.Count == 1)
-            waiting.Add(entry.Share);
+        if (entry.Share.Waiting == 1)
+            Schedule(entry.Share);
         Waiting++;
         return node;
     }
@@ -111,103 +114,78 @@ sealed class FairQueue(FairLimits limits)
         if (node.List is null)
             return false;
         Remove(node);
-        isFull = false;
         return true;
     }
 
-    public void Release(FairShare share, long cost)
-    {
-        share.InUse -= cost;
-        inUse -= cost;
-        isFull = false;
-    }
+    public void Release(FairShare share, long cost) => Add(share, -cost);
 
     /// <summary>
     /// Grants capacity to the next eligible entry and returns that entry, or returns <c>null</c> if no entry is
     /// eligible. After each call to <see cref="Enqueue"/>, <see cref="Release"/>, or <see cref="Cancel"/>, call this
     /// method repeatedly until it returns <c>null</c>.
     /// </summary>
-    public FairQueueEntry? Next(long ticks)
+    public FairQueueEntry? Next()
     {
-        if (isFull)
+        Blocked = null;
+        if (Waiting == 0)
             return null;
         foreach (var share in waiting)
         {
             var node = share.Queue.First!;
-            switch (ExceededLimit(share, node.Value.Cost, ticks))
+            if (!IsEntitled(share, node.Value.Cost))
+                continue;
+            if (Fits(share, node.Value.Cost, share.DueTime))
             {
-                case Limit.Total:
-                    isFull = true;
-                    return null;
-                case Limit.None:
-                    Remove(node);
-                    Grant(share, node.Value.Cost);
-                    return node.Value;
+                Grant(share, node.Value.Cost, share.DueTime);
+                Remove(node);
+                return node.Value;
             }
+            Blocked ??= node.Value;
         }
         return null;
     }
 
-    enum Limit
+    long SpareFor(FairShare share) =>
+        inUse == share.InUse && !share.IsTenant ? limits.PerClient : limits.Shared - (inUse - share.InUse);
+
+    /// <summary>
+    /// An entry may exceed the limit. Otherwise, cheap entries would take all capacity as it is released.
+    /// </summary>
+    bool IsEntitled(FairShare share, long cost) =>
+        share.InUse + cost <= limits.PerClient && share.InUse < LimitOf(share);
+
+    bool Fits(FairShare share, long cost, long dueTime) =>
+        (inUse + cost <= limits.Total && (Blocked is null || dueTime < Blocked.Share.DueTime))
+        || (limits.GuaranteesShares && share.InUse + cost <= EqualShare);
+
+    void Grant(FairShare share, long cost, long dueTime)
     {
-        None,
-        PerClient,
-        Total,
+        virtualTime = Math.Max(virtualTime, dueTime);
+        Add(share, cost);
     }
 
-    Limit ExceededLimit(FairShare share, long cost, long ticks) =>
-        // A request that costs more than the limits allow is admitted when no capacity is in use. Otherwise, it would
-        // wait forever.
-        share.InUse > 0
-        && share.InUse + cost > LimitOf(share, ticks)
-            ? Limit.PerClient
-        : inUse > 0 && inUse + cost > limits.Total ? Limit.Total
-        : Limit.None;
-
-    void Grant(FairShare share, long cost)
+    void Add(FairShare share, long cost)
     {
-        virtualTime = Math.Max(virtualTime, share.VirtualFinishTime);
-        var isWaiting = share.Queue.Count > 0 && waiting.Remove(share);
-        share.VirtualFinishTime = virtualTime + cost;
-        if (isWaiting)
-            waiting.Add(share);
+        holders += Math.Sign(share.InUse + cost) - Math.Sign(share.InUse);
         share.InUse += cost;
         inUse += cost;
+    }
+
+    void Schedule(FairShare share)
+    {
+        if (share.Id == 0)
+            share.Id = ++lastShareId;
+        share.DueTime = virtualTime + share.Queue.First!.Value.Cost;
+        waiting.Add(share);
     }
 
     void Remove(LinkedListNode<FairQueueEntry> node)
     {
         var share = node.Value.Share;
+        var wasFirst = node.Previous is null && waiting.Remove(share);
         share.Queue.Remove(node);
-        if (share.Queue.Count == 0)
-            waiting.Remove(share);
+        if (wasFirst && share.Waiting > 0)
+            Schedule(share);
         Waiting--;
-    }
-
-    void RecordActivity(FairShare share, long ticks)
-    {
-        if (share.Id == 0)
-            share.Id = ++lastShareId;
-        if (last.Share != share)
-            lastOther = last;
-        last = (share, ticks);
-    }
-
-    /// <summary>
-    /// Returns whether no other client is active. A client counts as active for longer while it holds permits. This
-    /// protects a low-traffic client, which sends no new requests while its current requests wait behind those of a
-    /// high-traffic client. If the low-traffic client counted as inactive, its next request would have to wait even
-    /// longer.
-    /// </summary>
-    bool IsUncontended(FairShare share, long ticks)
-    {
-        var (other, at) = last.Share == share ? lastOther : last;
-        return other is null
-            || ticks - at
-                > (
-                    inUse > share.InUse
-                        ? FairLimits.InUseWindowFactor * limits.ContentionWindow
-                        : limits.ContentionWindow
-                );
     }
 }

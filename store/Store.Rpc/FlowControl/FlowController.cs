@@ -3,81 +3,44 @@ using Store.Node.Memory;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Divides a member's capacity among its clients with three limiters: <see cref="Requests"/>, <see cref="Bytes"/>, and
-/// <see cref="Work"/>. Each limiter tracks usage per <see cref="Client"/>, as identified by
-/// <see cref="ClientConnection"/>.
+/// Divides a member's time and memory among its clients, as identified by <see cref="ClientConnection"/>.
 /// </summary>
 public sealed class FlowController
 {
-    /// <summary>
-    /// The number of message bytes that cost one additional permit. Every request costs at least one permit.
-    /// </summary>
-    const int RequestUnitBytes = 16 << 10;
-
     public FlowController(FlowControlOptions options, MemoryBudget budget, long responseBytes, TimeProvider time)
     {
-        // Two clients are considered to be competing if both have sent a request in the last 200 ms.
-        var window = time.TimestampFrequency / 5;
-        var requests = Math.Min(4L * options.RequestsPerClient, budget.Proposals / RequestUnitBytes);
-        var perClient = Math.Min(options.RequestsPerClient, requests / 2);
-        var contended = Math.Min(options.RequestsPerClientContended, requests / 2);
-        var concurrency = new FairLimits(perClient, contended, requests, window) { Guaranteed = 1 };
-        Requests = new FairLimiter(concurrency, time);
-        TenantWatches = new FairLimiter(concurrency, time);
+        var requestBytes = Math.Min(responseBytes, budget.Proposals);
+        Scheduler = new Scheduler(options, budget, MayBeTenant, time);
         Tenants = new TenantShares(time);
-
-        Bytes = new(
-            Requests: ShortLived(Math.Min(responseBytes, budget.Proposals)),
-            Responses: ShortLived(responseBytes),
-            Events: Streamed(responseBytes),
-            Json: Streamed(responseBytes)
+        Bytes = new ByteLimiter(
+            Requests: Pool(requestBytes, total: requestBytes * 3 / 2),
+            Responses: Pool(responseBytes, total: responseBytes * 3 / 2),
+            Events: Pool(responseBytes, total: responseBytes * 2),
+            Json: Pool(responseBytes, total: responseBytes * 2)
         );
-
-        var cpus = Math.Max(1, Environment.ProcessorCount / 2);
-        var snapshots = Math.Min(4, budget.Snapshots - 1);
-        Work = new(
-            Passwords: Exclusive(perClient: cpus, total: cpus),
-            Scans: Exclusive(perClient: cpus, total: cpus),
-            Hashes: Exclusive(perClient: 2, total: 4),
-            PastEvents: Exclusive(perClient: 2, total: 4),
-            Snapshots: Limiter(perClient: snapshots, contended: snapshots, total: budget.Snapshots, window: 0)
-        );
-
+        Snapshots = new FairLimiter(new FairLimits(Math.Min(4, budget.Snapshots - 1), budget.Snapshots), time);
         Memory = new(budget.Clients);
         PinnedViews = new(budget.State);
         SnapshotBufferBytes = budget.SnapshotBuffer;
         SendTimeout = new(options.ClientIoTimeout, time);
 
-        // One client can hold the whole budget, and an additional 50% remains available to other clients.
-        FairLimiter ShortLived(long bytes) =>
-            Limiter(perClient: bytes, contended: bytes / 16, total: bytes + bytes / 2, window);
-
-        // An unread message does not block the client's other streams until the client's budget is exhausted.
-        FairLimiter Streamed(long bytes) => Limiter(perClient: bytes, contended: bytes, total: 2 * bytes, window: 0);
-
-        // Under contention, each client runs one operation at a time.
-        FairLimiter Exclusive(int perClient, int total) => Limiter(perClient, contended: 1, total, window);
-
-        FairLimiter Limiter(long perClient, long contended, long total, long window) =>
-            new(new FairLimits(perClient, contended, total, window), time);
+        FairLimiter Pool(long shared, long total) =>
+            new(new FairLimits(shared, total), time) { Preempts = MayBeTenant };
     }
 
-    /// <summary>
-    /// The concurrency limiter for requests. Streams also acquire a permit from it for each batch of work.
-    /// </summary>
-    public FairLimiter Requests { get; }
+    public Func<bool> HasTenants { get; init; } = static () => false;
 
-    /// <summary>
-    /// Replaces <see cref="Requests"/> for the watch streams of tenants. Its permits are never held while waiting for
-    /// the log or a client, so another tenant's requests cannot delay a progress response.
-    /// </summary>
-    public FairLimiter TenantWatches { get; }
+    public Scheduler Scheduler { get; }
 
     public TenantShares Tenants { get; }
 
     public ByteLimiter Bytes { get; }
 
-    public WorkLimiter Work { get; }
+    /// <summary>
+    /// The limiter for snapshots, backups and hashes, which read the whole state. A client can run several at once, so
+    /// that one slow download does not delay its other backups.
+    /// </summary>
+    public FairLimiter Snapshots { get; }
 
     /// <summary>
     /// The memory accounting for calls, streams, watchers, and buffers. These allocations are small and never wait for
@@ -96,10 +59,10 @@ public sealed class FlowController
 
     internal SendTimeout JsonSendTimeout => SendTimeout with { Limiter = Bytes.Json };
 
-    public SendTimeout SnapshotSendTimeout => SendTimeout with { Limiter = Work.Snapshots };
+    public SendTimeout SnapshotSendTimeout => SendTimeout with { Limiter = Snapshots };
 
-    /// <summary>Returns the number of permits that a request needs from the <see cref="Requests"/> limiter.</summary>
-    internal static long RequestCost(long messageBytes) => 1 + messageBytes / RequestUnitBytes;
+    /// <summary>A connection's tenant is unknown until its first request has been received completely.</summary>
+    bool MayBeTenant(Client client) => client.IsTenant || (!client.IsAuthenticated && HasTenants());
 }
 
 /// <summary>
@@ -116,23 +79,3 @@ public sealed class FlowController
 /// </param>
 /// <param name="Json">The limiter for responses and events that the gateway converts to JSON.</param>
 public sealed record ByteLimiter(FairLimiter Requests, FairLimiter Responses, FairLimiter Events, FairLimiter Json);
-
-/// <summary>
-/// Limits the concurrency of expensive operations. Each kind of operation has its own limiter, because durations range
-/// from milliseconds to hours and permits cannot be preempted.
-/// </summary>
-/// <param name="Passwords">The limiter for bcrypt hashing, which unauthenticated clients can trigger.</param>
-/// <param name="Scans">The limiter for range requests that scan a large number of keys.</param>
-/// <param name="Hashes">The limiter for computing hashes of the whole state.</param>
-/// <param name="PastEvents">The limiter for reading batches of watch events from disk.</param>
-/// <param name="Snapshots">
-/// The limiter for snapshot downloads. A client can run several downloads at once, so that one slow download does not
-/// delay its other backups.
-/// </param>
-public sealed record WorkLimiter(
-    FairLimiter Passwords,
-    FairLimiter Scans,
-    FairLimiter Hashes,
-    FairLimiter PastEvents,
-    FairLimiter Snapshots
-);

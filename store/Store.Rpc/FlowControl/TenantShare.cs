@@ -1,5 +1,3 @@
-using Store.Telemetry.Throttling;
-
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
@@ -15,7 +13,7 @@ public sealed class TenantShare(uint id, TimeProvider time)
 
     public uint Id => id;
 
-    public Client Client { get; } = new($"tenant {id}");
+    public Client Client { get; } = new($"tenant {id}") { IsTenant = true };
 
     /// <summary>The rate limit for writes that can add data.</summary>
     public WriteRateLimit Additions { get; } = new(time);
@@ -40,11 +38,6 @@ public sealed class TenantShare(uint id, TimeProvider time)
     public long RejectedWatches => Volatile.Read(ref rejectedWatches);
 
     public long RejectedConnections => Volatile.Read(ref rejectedConnections);
-
-    /// <summary>The state of <see cref="BulkWrites"/>, which protects it with its own lock.</summary>
-    internal TokenBucket? LightWrites { get; set; }
-
-    internal long? LastBulkWrite { get; set; }
 
     internal bool TryAddConnection(long limit)
     {

@@ -11,8 +11,6 @@ public sealed class TenantShares(TimeProvider time)
 {
     readonly ConcurrentDictionary<uint, TenantShare> shares = new();
 
-    public BulkWrites Bulk { get; } = new(time);
-
     /// <summary>Returns a tenant's share, or <c>null</c> if the tenant has not connected yet.</summary>
     public TenantShare? Find(uint id) => shares.GetValueOrDefault(id);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Store.Node.Loop;
+using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.State.Keyspaces;
@@ -13,8 +14,9 @@ readonly record struct TenantSample(
     Tenant Tenant,
     KeyspaceUsage Usage,
     EffectiveLimits Limits,
-    long Watches,
-    long Connections
+    TenantLoad Load,
+    long MemoryAllowance,
+    long DataAllowance
 );
 
 /// <summary>The tenants that share one value of the <c>tenant</c> label.</summary>
@@ -49,6 +51,23 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
             series.Seconds.Record(duration.TotalSeconds);
         if (TenantSeries.ReasonOf(call.Error, call.Status.StatusCode) is { } reason)
             series.Failures[(int)reason].Add();
+    }
+
+    public TenantLoad LoadOf(Tenant tenant)
+    {
+        if (flow.Tenants.Find(tenant.Id) is not { } share)
+            return new TenantLoad();
+        var seats = share.Client.ShareOf(flow.Scheduler.Seats);
+        return new TenantLoad
+        {
+            Requests = entries.GetValueOrDefault(tenant.Id)?.Requests.Value ?? 0,
+            WrittenBytes = share.WrittenBytes,
+            Seats = seats.InUse,
+            QueuedRequests = seats.Waiting + share.Client.ShareOf(flow.Scheduler.LargeWrites).Waiting,
+            BufferBytes = share.Client.ChargedBytes,
+            Watches = share.Watches,
+            Connections = share.Connections,
+        };
     }
 
     /// <summary>Ranks the tenants and returns one group per label value. Calls must not overlap.</summary>
@@ -101,17 +120,29 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
         var entry = entries.GetValueOrDefault(tenant.Id) ?? (share is null ? null : Add(tenant.Id));
         entry?.Update(share, entry.Series ?? shared, decay);
         var limits = view.Auth.Tenants.LimitsOf(tenant);
-        return new(tenant, view.UsageOf(tenant.Id), limits, share?.Watches ?? 0, share?.Connections ?? 0);
+        return new(
+            tenant,
+            view.UsageOf(tenant.Id),
+            limits,
+            LoadOf(tenant),
+            view.MemoryAllowanceOf(tenant),
+            view.DataAllowanceOf(tenant)
+        );
     }
 
     RankedTenant Rank(TenantSample sample)
     {
-        var (tenant, usage, limits, watches, connections) = sample;
+        var (tenant, usage, limits, load, memoryAllowance, dataAllowance) = sample;
         var entry = entries.GetValueOrDefault(tenant.Id);
-        var pressure = Math.Max(
-            Math.Max((double)usage.Bytes / limits.QuotaBytes, (double)usage.Leases / limits.MaxLeases),
-            Math.Max((double)watches / limits.MaxWatches, (double)connections / limits.MaxConnections)
-        );
+        double[] ratios =
+        [
+            (double)usage.Bytes / Math.Max(1, dataAllowance),
+            (double)usage.ResidentBytes / Math.Max(1, memoryAllowance),
+            (double)usage.Leases / limits.MaxLeases,
+            (double)load.Watches / limits.MaxWatches,
+            (double)load.Connections / limits.MaxConnections,
+        ];
+        var pressure = ratios.Max();
         var isImpaired = tenant.IsFenced || tenant.IsSuspended || entry?.RecentThrottling >= 0.5;
         return new(tenant.Id, isImpaired ? 1 + pressure : pressure, entry?.RecentRequests ?? 0, entry?.Series != null);
     }

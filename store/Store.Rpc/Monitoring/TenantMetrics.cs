@@ -54,8 +54,14 @@ public sealed class TenantMetrics
         Sum("keys", "Number of the tenant's current keys.", each => each.Usage.Keys);
         Sum("leases", "Number of the tenant's leases.", each => each.Usage.Leases);
         Sum("history_bytes", "Estimated size of the tenant's history in bytes.", each => each.Usage.History.Bytes);
-        Sum("watches", "Number of the tenant's watches on this member.", each => each.Watches);
-        Sum("connections", "Number of the tenant's connections to this member.", each => each.Connections);
+        Sum("watches", "Number of the tenant's watches on this member.", each => each.Load.Watches);
+        Sum("connections", "Number of the tenant's connections to this member.", each => each.Load.Connections);
+        Sum("memory_bytes", "Memory of the tenant's keys and leases in bytes.", each => each.Usage.ResidentBytes);
+        Sum("buffer_bytes", "Memory of the tenant's calls on this member in bytes.", each => each.Load.BufferBytes);
+        Sum("seats", "Number of seats that the tenant's requests hold on this member.", each => each.Load.Seats);
+        Sum("queued_requests", "Number of the tenant's requests that wait for seats.", each =>
+            each.Load.QueuedRequests
+        );
         Sum("suspended", "1 if the tenant is suspended, and 0 otherwise.", each => each.Tenant.IsSuspended ? 1 : 0);
         Add("state", "gauge", "Number of tenants with this name and state. 1 except for the aggregate.", group =>
             group
@@ -72,10 +78,12 @@ public sealed class TenantMetrics
 
     void ObserveLimits()
     {
-        Limit("quota_bytes", "The tenant's quota in bytes.", limits => limits.QuotaBytes);
-        Limit("max_leases", "The tenant's lease limit.", limits => limits.MaxLeases);
-        Limit("max_watches", "The tenant's watch limit per member.", limits => limits.MaxWatches);
-        Limit("max_connections", "The tenant's connection limit per member.", limits => limits.MaxConnections);
+        Limit("quota_bytes", "The tenant's quota in bytes.", each => each.Limits.QuotaBytes);
+        Limit("max_leases", "The tenant's lease limit.", each => each.Limits.MaxLeases);
+        Limit("max_watches", "The tenant's watch limit per member.", each => each.Limits.MaxWatches);
+        Limit("max_connections", "The tenant's connection limit per member.", each => each.Limits.MaxConnections);
+        Limit("memory_allowance_bytes", "The memory that the tenant may use now.", each => each.MemoryAllowance);
+        Limit("data_allowance_bytes", "The part of its quota that the tenant may use now.", each => each.DataAllowance);
     }
 
     void ObserveRequests()
@@ -117,10 +125,9 @@ public sealed class TenantMetrics
         Add(name, "gauge", help, group => [new(LabelsOf(group), group.Tenants.Sum(valueOf))]);
 
     /// <summary>The aggregate has no limits, because its ratio of usage to limit would hide the full tenants.</summary>
-    void Limit(string name, string help, Func<EffectiveLimits, long> limitOf) =>
+    void Limit(string name, string help, Func<TenantSample, long> limitOf) =>
         Add(name, "gauge", help + " Absent if there is no limit.", group =>
-            group.Label != TenantActivity.Others
-            && limitOf(group.Tenants[0].Limits) is not EffectiveLimits.None and var limit
+            group.Label != TenantActivity.Others && limitOf(group.Tenants[0]) is not EffectiveLimits.None and var limit
                 ? [new(LabelsOf(group), limit)]
                 : []
         );

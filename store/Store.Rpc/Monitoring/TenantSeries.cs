@@ -9,6 +9,7 @@ enum FailureReason
 {
     NoSpace,
     LeaseLimit,
+    MemoryLimit,
     Fenced,
     Suspended,
     Overloaded,
@@ -47,6 +48,7 @@ sealed class TenantSeries
             (_, StatusCode.OK or StatusCode.Cancelled) => null,
             (StoreError.NoSpace, _) => FailureReason.NoSpace,
             (StoreError.TenantLeaseLimit, _) => FailureReason.LeaseLimit,
+            (StoreError.TenantMemoryLimit or StoreError.StateMemoryFull, _) => FailureReason.MemoryLimit,
             (StoreError.TenantUnavailable, _) => FailureReason.Fenced,
             (StoreError.TenantSuspended, _) => FailureReason.Suspended,
             (_, StatusCode.ResourceExhausted) => FailureReason.Overloaded,

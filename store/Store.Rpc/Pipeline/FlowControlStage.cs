@@ -38,9 +38,9 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         if (call.Method.Flow != FlowClass.Limited || !node.HasLeader)
             return default;
         var client = call.Client;
-        var cost = FlowController.RequestCost(bytes);
-        if (!flow.Requests.TryAcquire(client, cost, out var permit))
-            return flow.Requests.IsQueueFull(client) ? new(StoreError.TooManyRequests) : WaitAsync(call, cost);
+        var cost = Scheduler.SeatsFor(bytes);
+        if (!flow.Scheduler.Seats.TryAcquire(client, cost, call.Http, out var permit))
+            return flow.Scheduler.Seats.IsQueueFull(client) ? new(StoreError.TooManyRequests) : WaitAsync(call, cost);
         HoldUntilSent(call, permit);
         return default;
     }
@@ -79,7 +79,7 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
 
     async ValueTask<RpcResult> WaitAsync(RpcCall call, long cost)
     {
-        HoldUntilSent(call, await call.AcquireAsync(flow.Requests, cost));
+        HoldUntilSent(call, await call.AcquireAsync(flow.Scheduler.Seats, cost));
         return default;
     }
 

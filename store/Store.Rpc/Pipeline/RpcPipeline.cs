@@ -53,6 +53,7 @@ public sealed class RpcPipeline(
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),
         new AuthorizationStage(access, options.MaxRequestBytes),
+        new CostStage(node, flow),
         new WriteRateStage(node, flow),
     ];
 

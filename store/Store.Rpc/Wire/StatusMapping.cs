@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Grpc.Core;
 using Store.State;
+using Store.State.Keyspaces;
 
 namespace Store.Rpc.Wire;
 
@@ -170,8 +171,8 @@ public static class StatusMapping
             StoreError.TransactionTooLong,
             EtcdStatus(
                 StatusCode.ResourceExhausted,
-                "the transaction would block other requests for too long (the limit is one million keys, or 1 GB of"
-                    + " values compared or sorted): use smaller ranges, or read the data before the transaction"
+                "the transaction would block other requests for too long, because it scans too many keys or reads too"
+                    + " many values: use smaller ranges, or read the data before the transaction"
             )
         },
         {
@@ -244,6 +245,18 @@ public static class StatusMapping
                 StatusCode.ResourceExhausted,
                 "the tenant has exceeded its write rate: try again later, or raise its write rate limit"
             )
+        },
+        {
+            StoreError.TenantMemoryLimit,
+            EtcdStatus(
+                StatusCode.ResourceExhausted,
+                "the tenant's keys and leases use its whole share of the cluster's memory: delete keys, or have the"
+                    + " administrator raise the memory limit of all members"
+            )
+        },
+        {
+            StoreError.TenantKeyTooLong,
+            EtcdStatus(StatusCode.InvalidArgument, $"a tenant's key must not exceed {Tenant.MaxKeyBytes} bytes")
         },
         {
             StoreError.TenantLeaseLimit,

@@ -22,6 +22,7 @@ static class Admission
         NotCorrupt,
         KeyspaceServed,
         Authorized,
+        Affordable,
         WithinTenantLimit,
         WithinQuota,
     ];
@@ -56,6 +57,16 @@ static class Admission
                 state.Leases.Find
             )
             : StoreError.None;
+
+    static StoreError Affordable(AppliedState state, CommandType type, Command command)
+    {
+        var cost = type.Cost(state, command);
+        state.KeyVisits += cost.KeyVisits;
+        // A tenant could otherwise evade its share with commands that become expensive after they were scheduled.
+        if (command.MaxKeyVisits > 0 && cost.KeyVisits > command.MaxKeyVisits)
+            return StoreError.TooManyRequests;
+        return cost.Check(command.MaxResponseBytes, command.MaxDeletedKeys);
+    }
 
     static StoreError WithinTenantLimit(AppliedState state, CommandType type, Command command) =>
         state.TenantOf(command) is { } tenant ? type.TenantLimit(state, command, tenant) : StoreError.None;

@@ -33,15 +33,15 @@ sealed class AppliedState
     {
         Auth = new AuthTable(batch);
         Usage = new UsageTable(batch, Auth);
-        Store = new MvccStore(sources, batch, Usage.Record, maxBatchBytes);
+        Store = new MvccStore(sources, batch, Usage.Record, maxBatchBytes) { OnHistoryAdded = HistoryMemory.Add };
         Leases = new LeaseTable(batch);
         Cluster = new ClusterTable(batch);
         Links = new ReplicationTable(batch);
         Times = new RevisionTimeWriter(batch, engine);
 
         Quota = new Quota(Store, Leases, Cluster);
-        TenantQuota = new TenantQuota(Store, Auth, Usage);
-        Keys = new KeyValueWriter(Store, Leases, Usage, TenantQuota, responseLimit);
+        TenantQuota = new TenantQuota(Store, Leases, Auth, Usage, Quota);
+        Keys = new KeyValueWriter(Store, Leases, Usage, responseLimit);
         Compactions = new CompactionRunner(Store, Auth, Usage, Times);
 
         var skipper = new RevisionSkipper(Store, Auth, Links);
@@ -69,6 +69,8 @@ sealed class AppliedState
     public AuthTable Auth { get; }
 
     public UsageTable Usage { get; }
+
+    public HistoryMemory HistoryMemory { get; } = new();
 
     public MvccStore Store { get; }
 
@@ -105,6 +107,11 @@ sealed class AppliedState
     public LinkStepRunner LinkSteps { get; }
 
     public SliceRunner Slices { get; }
+
+    /// <summary>
+    /// The total <see cref="CommandCost.KeyVisits"/> of all commands so far, including rejected ones.
+    /// </summary>
+    public long KeyVisits { get; set; }
 
     /// <summary>Returns a response header with the revision that includes the current command's changes.</summary>
     public ResponseHeader Header() => Responses.Header(Store.Reader.Current);

@@ -28,6 +28,12 @@ public sealed record ApplyResult(
     /// <summary>The ID of the lease that the entry revoked. Not set for other commands.</summary>
     public LeaseId Revoked { get; init; }
 
+    /// <summary>The ticket of a command that has to wait. See <c>SliceQueue</c>.</summary>
+    public ulong Ticket { get; init; }
+
+    /// <summary>The time that the command took. See <c>CommandCost</c>.</summary>
+    public long KeyVisits { get; internal set; }
+
     /// <summary>The leases that start with their full TTL, because they were imported or their hold ended.</summary>
     public IReadOnlyList<LeaseInfo>? Started { get; init; }
 }

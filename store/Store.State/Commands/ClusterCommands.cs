@@ -50,7 +50,6 @@ static class ClusterCommands
         {
             Operation = operation,
             FeatureLevel = StateFormat.First,
-            Cost = BoundedCost,
             Prepare = NothingToPrepare,
             Growth = NoGrowth,
             IsLeaderOnly = isLeaderOnly,
@@ -60,6 +59,7 @@ static class ClusterCommands
             IsAllowedWhenCorrupt = true,
             Keyspace = KeyspaceRules.AnyState,
             Permission = permission,
+            Cost = BoundedCost,
             TenantLimit = NoTenantLimit,
             QuotaCost = NoQuotaCost,
             IsAllowedOverQuota = Never,

@@ -3,7 +3,6 @@ using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using Store.State.Requests;
-using Store.State.Views;
 
 namespace Store.State.Commands;
 
@@ -11,7 +10,7 @@ namespace Store.State.Commands;
 static class Columns
 {
     /// <summary>The cost does not depend on the state, or the command is applied in slices.</summary>
-    public static CommandCost BoundedCost(StateView view, Command command, long maxCost) => default;
+    public static CommandCost BoundedCost(AppliedState state, Command command) => default;
 
     public static void NothingToPrepare(Command command, ProposalSettings settings) { }
 
@@ -24,9 +23,6 @@ static class Columns
     public static bool AlwaysWellFormed(Command command) => true;
 
     public static Footprint NoKeys(AppliedState state, Command command) => Footprint.None;
-
-    /// <inheritdoc cref="Footprint.NeedsCompleteState"/>
-    public static Footprint CompleteState(AppliedState state, Command command) => Footprint.CompleteState;
 
     public static RequiredAccess Anyone(Command command) => RequiredAccess.Open;
 

@@ -5,6 +5,7 @@ using Store.Raft.Membership;
 using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Requests;
+using Store.State.Slicing;
 
 namespace Store.State.Commands;
 
@@ -56,14 +57,26 @@ sealed class CommandApplier(AppliedState state, ResponseMemoryLimit responseLimi
     {
         Operations |= 1UL << (int)type.Operation;
         var rejection = Admission.Check(state, type, command);
-        if (rejection == StoreError.KeysLocked)
-            return WithoutResponse(index, command.RequestId, rejection);
         responseLimit.Reset(isAwaited(command.RequestId));
         var outcome = rejection == StoreError.None ? type.Handler(state, command, index) : rejection;
+        if (outcome.Error == StoreError.KeysLocked)
+            return Enqueue(command, index, isLarge: rejection == StoreError.None);
+        state.Slices.Queue.Remove(SliceQueue.TicketOf(command));
         state.Store.EndCommand();
         if (!state.Slices.IsDue)
             return Complete(index, command.RequestId, command.QuotaBytes, outcome);
         return ApplySlice(index, isAwaited) with { Revoked = outcome.Revoked };
+    }
+
+    /// <summary>An expiry has no user, so a revocation is attributed to the owner of its lease.</summary>
+    ApplyResult Enqueue(Command command, LogIndex index, bool isLarge)
+    {
+        var ticket = SliceQueue.TicketOf(command);
+        var tenant = command.LeaseRevoke is { } revoke
+            ? state.Leases.Find(new(revoke.ID))?.Tenant
+            : state.TenantOf(command)?.Id;
+        state.Slices.Queue.Add(ticket, tenant ?? 0, isLarge);
+        return WithoutResponse(index, command.RequestId, StoreError.KeysLocked) with { Ticket = ticket };
     }
 
     ApplyResult ApplySlice(LogIndex index, Func<ulong, bool> isAwaited)

@@ -1,7 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.State.Engine;
 using Store.State.Membership;
-using Store.State.Requests;
 using Store.State.Views;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
@@ -25,11 +24,6 @@ public static class CommandTable
     ];
 
     static readonly CommandType?[] ByFieldNumber = IndexRows();
-
-    /// <summary>Estimates the cost of applying a command to the view.</summary>
-    /// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
-    public static CommandCost EstimateCost(StateView view, Command command, long maxCost) =>
-        TypeOf(command).Cost(view, command, maxCost);
 
     /// <summary>
     /// Returns why this member must not propose a command: <c>UnknownMethod</c> if other members may not support it

@@ -4,7 +4,6 @@ using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using Store.State.Requests;
-using Store.State.Views;
 
 namespace Store.State.Commands;
 
@@ -24,9 +23,6 @@ sealed record CommandType
     /// The <see cref="StateFormat"/> that introduced the command. It is not proposed until all members support it.
     /// </summary>
     public required byte FeatureLevel { get; init; }
-
-    /// <summary>Estimates the memory and time that the command needs, up to the given response size in bytes.</summary>
-    public required Func<StateView, Command, long, CommandCost> Cost { get; init; }
 
     /// <summary>Records the proposing member's options in the command, so that all members apply it alike.</summary>
     public required Action<Command, ProposalSettings> Prepare { get; init; }
@@ -57,6 +53,9 @@ sealed record CommandType
 
     /// <summary>The permission that the command's user needs while authentication is enabled.</summary>
     public required Func<Command, RequiredAccess> Permission { get; init; }
+
+    /// <summary>The memory and time that the command needs in the current state.</summary>
+    public required Func<AppliedState, Command, CommandCost> Cost { get; init; }
 
     /// <summary>Checks the limits of the tenant whose user sent the command.</summary>
     public required Func<AppliedState, Command, Tenant, StoreError> TenantLimit { get; init; }

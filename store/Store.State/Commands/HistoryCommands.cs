@@ -18,16 +18,16 @@ static class HistoryCommands
             {
                 Operation = Operation.Compaction,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = (command, settings) => command.RetainHistory = settings.RetainsHistory(),
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = CompleteState,
+                Footprint = (state, command) => new Footprint { Barrier = state.Compactions.TargetOf(command) },
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesWrites,
                 Permission = command => IfFromUser(command, RequiredAccess.Compact),
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
                 IsAllowedOverQuota = Never,
@@ -38,16 +38,16 @@ static class HistoryCommands
             {
                 Operation = Operation.Trim,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = NothingToPrepare,
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = CompleteState,
+                Footprint = (state, command) => new Footprint { Barrier = state.Compactions.TargetOf(command.Trim) },
                 IsAllowedWhenCorrupt = true,
                 Keyspace = KeyspaceRules.ServesReads,
                 Permission = RootOrMember,
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
                 IsAllowedOverQuota = Never,
@@ -57,22 +57,29 @@ static class HistoryCommands
             {
                 Operation = Operation.Restore,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = (command, settings) => command.SliceKeys = settings.SliceKeys,
                 Growth = AddsEntries,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = (_, command) => Footprint.ConditionalWrite(command.Restore.Key, command.Restore.RangeEnd),
+                Footprint = (_, command) =>
+                    Footprint.None.WithConditionalWrites([new(command.Restore.Key, command.Restore.RangeEnd)]),
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Restore),
+                Cost = BoundedCost,
                 TenantLimit = TenantLimitInHandler,
                 QuotaCost = QuotaInHandler,
                 IsAllowedOverQuota = Never,
-                Handler = (state, command, _) => new(state.Slices.StartRestore(command, out var response), response),
+                Handler = Restore,
             },
         ];
+
+    /// <summary>Every restore counts as large, because only its plan shows its size.</summary>
+    static Outcome Restore(AppliedState state, Command command, LogIndex index) =>
+        state.Slices.CanStart(command)
+            ? new Outcome(state.Slices.StartRestore(command, out var response), response)
+            : Outcome.AwaitsTurn;
 
     static Outcome Trim(AppliedState state, Command command, LogIndex index)
     {

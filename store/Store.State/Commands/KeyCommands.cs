@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
@@ -20,8 +22,7 @@ static class KeyCommands
             {
                 Operation = Operation.Put,
                 FeatureLevel = StateFormat.First,
-                Cost = (view, command, maxCost) => view.EstimateCost(command.Put, maxCost),
-                Prepare = NothingToPrepare,
+                Prepare = PreparePut,
                 Growth = (store, command) => StateGrowth.Of(store, command.Put),
                 IsLeaderOnly = false,
                 Validate = (command, _) => RequestValidation.CheckPut(command.Put),
@@ -30,7 +31,8 @@ static class KeyCommands
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Put),
-                TenantLimit = (state, command, tenant) => state.TenantQuota.AdmitPuts(tenant, [command.Put]),
+                Cost = (state, command) => CostOf(state, command, command.Put),
+                TenantLimit = (state, command, tenant) => state.TenantQuota.AdmitPuts(command, tenant, [command.Put]),
                 QuotaCost = command => RequestValidation.QuotaCost(command.Put),
                 IsAllowedOverQuota = Never,
                 Handler = Put,
@@ -39,18 +41,16 @@ static class KeyCommands
             {
                 Operation = Operation.DeleteRange,
                 FeatureLevel = StateFormat.First,
-                Cost = (view, command, maxCost) => view.EstimateCost(command.DeleteRange, maxCost),
-                Prepare = (command, settings) =>
-                    command.SliceKeys = command.DeleteRange.RangeEnd.IsEmpty ? 0 : settings.SliceKeys,
+                Prepare = (command, settings) => Prepare(command, settings, !command.DeleteRange.RangeEnd.IsEmpty),
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
                 Validate = (command, _) => RequestValidation.CheckDeleteRange(command.DeleteRange),
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = (state, command) =>
-                    Footprint.Of(command.DeleteRange).NeedingCompleteState(IsSlicedDeletion(state, command)),
+                Footprint = (_, command) => Footprint.Of(command.DeleteRange),
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.DeleteRange),
+                Cost = (state, command) => CostOf(state, command, command.DeleteRange),
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
                 IsAllowedOverQuota = Never,
@@ -60,18 +60,17 @@ static class KeyCommands
             {
                 Operation = Operation.Txn,
                 FeatureLevel = StateFormat.First,
-                Cost = (view, command, maxCost) => view.EstimateCost(command.Txn, maxCost),
-                Prepare = (command, settings) => command.SliceKeys = DeletesRange(command.Txn) ? settings.SliceKeys : 0,
+                Prepare = (command, settings) => Prepare(command, settings, DeletesRange(command.Txn)),
                 Growth = (store, command) => StateGrowth.Of(store, command.Txn),
                 IsLeaderOnly = false,
                 Validate = (command, maxOperations) =>
                     RequestValidation.CheckTxn(command.Txn, maxOperations, isTranslated: true),
                 IsWellFormed = command => HasNoEmptyOperation(command.Txn),
-                Footprint = (state, command) =>
-                    Footprint.Of(command.Txn).NeedingCompleteState(IsSlicedTxn(state, command)),
+                Footprint = (_, command) => Footprint.Of(command.Txn),
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesKeys,
                 Permission = command => RequiredAccess.For(command.Txn),
+                Cost = (state, command) => CostOf(state, command, command.Txn),
                 TenantLimit = TenantLimitInHandler,
                 QuotaCost = command => RequestValidation.QuotaCost(command.Txn),
                 IsAllowedOverQuota = Never,
@@ -81,7 +80,6 @@ static class KeyCommands
             {
                 Operation = Operation.NextSlice,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = NothingToPrepare,
                 Growth = NoGrowth,
                 IsLeaderOnly = true,
@@ -92,6 +90,7 @@ static class KeyCommands
                 IsAllowedWhenCorrupt = true,
                 Keyspace = KeyspaceRules.AnyState,
                 Permission = Anyone,
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
                 IsAllowedOverQuota = Never,
@@ -99,23 +98,70 @@ static class KeyCommands
             },
         ];
 
+    /// <summary>A plain put needs no limits, because its cost does not depend on the state.</summary>
+    static void PreparePut(Command command, ProposalSettings settings)
+    {
+        if (command.Put is not { Lease: 0, PrevKv: false, IgnoreValue: false })
+            Prepare(command, settings, deletesRange: false);
+    }
+
+    static void Prepare(Command command, ProposalSettings settings, bool deletesRange)
+    {
+        command.SliceKeys = deletesRange ? settings.SliceKeys : 0;
+        command.MaxResponseBytes = settings.MaxResponseBytes;
+        command.MaxDeletedKeys = settings.MaxDeletedKeys;
+    }
+
+    static CommandCost CostOf(AppliedState state, Command command, IMessage request)
+    {
+        var maxCost = command.MaxResponseBytes > 0 ? command.MaxResponseBytes : long.MaxValue;
+        var maxVisits = command.MaxKeyVisits is > 0 and < CommandCost.MaxKeyVisits
+            ? command.MaxKeyVisits
+            : CommandCost.MaxKeyVisits;
+        return CostEstimator.Estimate(state.Store.Reader, request, maxCost, maxVisits, state.Leases);
+    }
+
     static Outcome Put(AppliedState state, Command command, LogIndex index) =>
         state.Keys.Check(command.Put) is not StoreError.None and var error
             ? error
             : Outcome.Success(state.Keys.Put(command.Put));
 
-    static Outcome DeleteRange(AppliedState state, Command command, LogIndex index) =>
-        IsSlicedDeletion(state, command)
-            ? new(state.Slices.StartDeletion(command, state.TenantOf(command), out var response), response)
-            : Outcome.Success(state.Keys.DeleteRange(command.DeleteRange));
+    static Outcome DeleteRange(AppliedState state, Command command, LogIndex index)
+    {
+        var delete = command.DeleteRange;
+        if (!SliceBudget.IsLarge(state.Store.Reader, [delete], command.SliceKeys))
+            return Outcome.Success(state.Keys.DeleteRange(delete));
+        return state.Slices.CanStart(command)
+            ? Outcome.Success(state.Slices.StartDeletion(command, puts: [], deferred => deferred.DeleteRange(delete)))
+            : Outcome.AwaitsTurn;
+    }
 
     static Outcome Txn(AppliedState state, Command command, LogIndex index)
     {
-        var tenant = state.TenantOf(command);
-        var error = IsSlicedTxn(state, command)
-            ? state.Slices.StartDeletion(command, tenant, out var response)
-            : state.Keys.Txn(command.Txn, tenant, out response);
-        return new(error, response);
+        var reader = state.Store.Reader;
+        var plan = TxnPlan.Create(reader, command.Txn);
+        Invariant.Require(plan is not null);
+        var error = plan.Check(reader, state.Leases, command.Txn);
+        if (error == StoreError.None && state.TenantOf(command) is { } tenant)
+            error = state.TenantQuota.AdmitPuts(command, tenant, CollectionsMarshal.AsSpan(plan.Puts));
+        if (error != StoreError.None)
+            return error;
+        return SliceBudget.IsLarge(reader, plan.Deletions, command.SliceKeys)
+            ? SlicedTxn(state, command, plan)
+            : Outcome.Success(state.Keys.Txn(command.Txn, plan, state.Keys));
+    }
+
+    static Outcome SlicedTxn(AppliedState state, Command command, TxnPlan plan)
+    {
+        if (!state.Slices.CanStart(command))
+            return Outcome.AwaitsTurn;
+        var visits = DeferredDeletions.KeyVisitsOf(plan);
+        state.KeyVisits += visits;
+        if (visits > CommandCost.MaxKeyVisits)
+            return StoreError.TransactionTooLong;
+        return Outcome.Success(
+            state.Slices.StartDeletion(command, plan.Puts, deferred => state.Keys.Txn(command.Txn, plan, deferred))
+        );
     }
 
     static Outcome NextSlice(AppliedState state, Command command, LogIndex index)
@@ -123,12 +169,6 @@ static class KeyCommands
         state.Slices.RequestNext();
         return StoreError.None;
     }
-
-    static bool IsSlicedDeletion(AppliedState state, Command command) =>
-        command.SliceKeys > 0 && DeferredDeletions.Count(state.Store.Reader, command.DeleteRange) > command.SliceKeys;
-
-    static bool IsSlicedTxn(AppliedState state, Command command) =>
-        command.SliceKeys > 0 && DeferredDeletions.Count(state.Store.Reader, command.Txn) > command.SliceKeys;
 
     static bool DeletesRange(TxnRequest txn) =>
         AnyOperation(txn, static operation => operation.RequestDeleteRange is { RangeEnd.IsEmpty: false });

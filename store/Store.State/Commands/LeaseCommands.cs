@@ -5,6 +5,7 @@ using Store.State.Auth;
 using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Requests;
+using Store.State.Slicing;
 using static Store.State.Commands.Columns;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
@@ -19,7 +20,6 @@ static class LeaseCommands
             {
                 Operation = Operation.LeaseGrant,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = (command, settings) => CompleteGrant(command.LeaseGrant, settings),
                 Growth = AddsEntries,
                 IsLeaderOnly = false,
@@ -30,7 +30,8 @@ static class LeaseCommands
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesWrites,
                 Permission = command => IfFromUser(command, RequiredAccess.Authenticated),
-                TenantLimit = (state, _, tenant) => state.TenantQuota.AdmitLease(tenant),
+                Cost = BoundedCost,
+                TenantLimit = (state, command, tenant) => state.TenantQuota.AdmitLease(command, tenant),
                 QuotaCost = _ => LeaseTable.Cost,
                 IsAllowedOverQuota = Never,
                 Handler = Grant,
@@ -39,19 +40,16 @@ static class LeaseCommands
             {
                 Operation = Operation.LeaseRevoke,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = (command, settings) => command.SliceKeys = settings.SliceKeys,
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = (state, command) =>
-                    new Footprint { RevokedLease = command.LeaseRevoke.ID }.NeedingCompleteState(
-                        IsSliced(state, command)
-                    ),
+                Footprint = (_, command) => new Footprint { RevokedLease = command.LeaseRevoke.ID },
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesLease,
                 Permission = command => IfFromUser(command, RequiredAccess.WriteLease(new(command.LeaseRevoke.ID))),
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = NoQuotaCost,
                 IsAllowedOverQuota = Never,
@@ -82,8 +80,11 @@ static class LeaseCommands
     static Outcome Revoke(AppliedState state, Command command, LogIndex index)
     {
         var id = new LeaseId(command.LeaseRevoke.ID);
-        var outcome = IsSliced(state, command)
-            ? new Outcome(state.Slices.StartRevocation(command, out var response), response)
+        var isLarge = SliceBudget.IsLarge(state.Leases.Find(id), command.SliceKeys);
+        if (isLarge && !state.Slices.CanStart(command))
+            return Outcome.AwaitsTurn;
+        var outcome = isLarge
+            ? Outcome.Success(state.Slices.StartRevocation(command))
             : new Outcome(state.Keys.Revoke(id), new LeaseRevokeResponse { Header = state.Header() });
         return outcome with { Revoked = id };
     }
@@ -94,7 +95,4 @@ static class LeaseCommands
             state.Leases.Checkpoint(new LeaseId(checkpoint.ID), checkpoint.RemainingTTL);
         return Outcome.Success(new LeaseCheckpointResponse { Header = state.Header() });
     }
-
-    static bool IsSliced(AppliedState state, Command command) =>
-        command.SliceKeys > 0 && state.Leases.Find(new(command.LeaseRevoke.ID))?.KeyCount > command.SliceKeys;
 }

@@ -19,7 +19,6 @@ static class LinkCommands
             {
                 Operation = Command.OperationOneofCase.Replication,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = Prepare,
                 Growth = (_, command) => GrowthOf(command.Replication.Step),
                 IsLeaderOnly = false,
@@ -30,6 +29,7 @@ static class LinkCommands
                 // These commands are what changes the state of a keyspace, so each checks the state that it needs.
                 Keyspace = KeyspaceRules.AnyState,
                 Permission = RootOrMember,
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = QuotaInHandler,
                 IsAllowedOverQuota = Never,
@@ -78,7 +78,7 @@ static class LinkCommands
     /// <summary>Each step depends on the previous one, and a batch may write any key.</summary>
     static Footprint FootprintOf(LinkStep? step) =>
         HasChanges(step) || step?.Purge > 0
-            ? Footprint.ConditionalWrite(KeySpan.All.RangeEnd, KeySpan.All.RangeEnd)
+            ? Footprint.CompleteState.WithConditionalWrites([new(KeySpan.All.RangeEnd, KeySpan.All.RangeEnd)])
             : Footprint.CompleteState;
 
     static bool HasChanges([NotNullWhen(true)] LinkStep? step) =>

@@ -72,6 +72,10 @@ public static class LoggedCommand
             QuotaBytes = command.QuotaBytes,
             RetainHistory = command.RetainHistory,
             SliceKeys = command.SliceKeys,
+            MaxResponseBytes = command.MaxResponseBytes,
+            MaxDeletedKeys = command.MaxDeletedKeys,
+            MemoryBytes = command.MemoryBytes,
+            MaxKeyVisits = command.MaxKeyVisits,
         };
         return command.CalculateSize() != known.CalculateSize();
     }

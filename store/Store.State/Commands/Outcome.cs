@@ -8,6 +8,9 @@ namespace Store.State.Commands;
 /// <param name="Response">The response, which is ignored on error. Internal commands have none.</param>
 readonly record struct Outcome(StoreError Error, IMessage? Response = null)
 {
+    /// <summary>The outcome of a large command whose turn has not come. It must not have had any effect.</summary>
+    public static Outcome AwaitsTurn => StoreError.KeysLocked;
+
     public GrantedToken? Token { get; init; }
 
     public LeaseId Revoked { get; init; }

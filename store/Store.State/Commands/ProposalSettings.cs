@@ -8,6 +8,8 @@ namespace Store.State.Commands;
 /// <param name="RetainsHistory">Returns whether a compaction keeps the compacted history.</param>
 readonly record struct ProposalSettings(
     uint SliceKeys,
+    long MaxResponseBytes,
+    long MaxDeletedKeys,
     long MinLeaseTtlSeconds,
     LeaseId NewLeaseId,
     Func<bool> RetainsHistory

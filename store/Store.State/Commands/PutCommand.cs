@@ -15,6 +15,8 @@ public static class PutCommand
     // Each tag combines a field number of replicated.Command with its wire type.
     const byte RequestIdTag = 1 << 3,
         QuotaTag = 4 << 3,
+        MaxResponseTag = 7 << 3,
+        MaxDeletedTag = 8 << 3,
         PutTag = 10 << 3 | 2;
 
     // The same for etcdserverpb.PutRequest.
@@ -45,6 +47,8 @@ public static class PutCommand
     {
         var requestId = 0UL;
         var quotaBytes = 0L;
+        var maxResponseBytes = 0L;
+        var maxDeletedKeys = 0L;
         for (var rest = data.Span; TryReadField(ref rest, out var tag, out var number); )
         {
             switch (tag)
@@ -55,12 +59,20 @@ public static class PutCommand
                 case QuotaTag:
                     quotaBytes = (long)number;
                     break;
+                case MaxResponseTag:
+                    maxResponseBytes = (long)number;
+                    break;
+                case MaxDeletedTag:
+                    maxDeletedKeys = (long)number;
+                    break;
                 // The operation is always the last field.
                 case PutTag when number == (ulong)rest.Length && TryReadRequest(data[^rest.Length..]) is { } put:
                     return new Command
                     {
                         RequestId = requestId,
                         QuotaBytes = quotaBytes,
+                        MaxResponseBytes = maxResponseBytes,
+                        MaxDeletedKeys = maxDeletedKeys,
                         Put = put,
                     };
                 default:

@@ -1,7 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
-using Store.State.Auth;
 using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -20,17 +19,16 @@ static class TenantCommands
             {
                 Operation = Command.OperationOneofCase.Tenant,
                 FeatureLevel = StateFormat.First,
-                Cost = BoundedCost,
                 Prepare = NothingToPrepare,
                 Growth = (store, command) => GrowthOf(store, command.Tenant),
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = (state, command) =>
-                    command.Tenant.Batch is { } batch ? FootprintOf(batch, state.Auth.View) : Footprint.CompleteState,
+                Footprint = (state, command) => FootprintOf(state, command.Tenant),
                 IsAllowedWhenCorrupt = false,
                 Keyspace = KeyspaceRules.ServesWrites,
                 Permission = RootOrMember,
+                Cost = BoundedCost,
                 TenantLimit = NoTenantLimit,
                 QuotaCost = command => command.Tenant.Batch is { } batch ? QuotaCostOf(batch) : 0,
                 IsAllowedOverQuota = IsRollback,
@@ -41,6 +39,8 @@ static class TenantCommands
     /// <summary>The response is a <see cref="TenantResponse"/> that has only a header.</summary>
     static Outcome Apply(AppliedState state, Command command, LogIndex index)
     {
+        if (state.TenantQuota.AdmitImport(command) is not StoreError.None and var excess)
+            return excess;
         var error = state.Auth.View.Enabled ? Run(state, command.Tenant, index) : StoreError.TenantsRequireAuth;
         var started = command.Tenant.Batch?.Leases.Select(grant => state.Leases.Find(new LeaseId(grant.ID)));
         return new(error, new TenantResponse { Header = state.Header() })
@@ -82,11 +82,35 @@ static class TenantCommands
         : command.Batch is { } batch ? batch.Puts.Select(put => StateGrowth.Of(store, put)).DefaultIfEmpty().Max()
         : Growth.None;
 
-    static Footprint FootprintOf(TenantBatch batch, AuthView auth)
+    /// <summary>A command for one tenant does not wait for the sliced command of another.</summary>
+    static Footprint FootprintOf(AppliedState state, TenantCommand command)
     {
-        var keys = auth.Tenants.KeysOf(batch.Tenant);
+        var tenants = state.Auth.View.Tenants;
+        return command.KindCase switch
+        {
+            Kind.Update => Footprint.None,
+            Kind.Configure when !command.Configure.HasRoleTenants => Footprint.None,
+            Kind.Create when tenants.IsInUse => Footprint.CompleteKeys(tenants.KeysOf(tenants.Catalog.LastId + 1)),
+            Kind.Begin => Footprint.CompleteKeys(tenants.Find(command.Begin.Name)?.Keys),
+            Kind.Batch => FootprintOf(state, command.Batch),
+            Kind.End => Footprint.CompleteKeys(tenants.KeysOf(command.End.Tenant)),
+            Kind.RollBack => Footprint.CompleteKeys(tenants.KeysOf(command.RollBack.Tenant)),
+            _ => Footprint.CompleteState,
+        };
+    }
+
+    /// <summary>Leases and the revision are shared. For example, root can attach any key to a tenant's lease.</summary>
+    static Footprint FootprintOf(AppliedState state, TenantBatch batch)
+    {
+        var keys = state.Auth.View.Tenants.KeysOf(batch.Tenant);
+        var usage = state.Usage[batch.Tenant];
+        var changesLeases = batch.Leases.Count > 0 || (batch.Purge > usage.Keys && usage.Leases > 0);
+        var skipsRevisions = batch.AboveRevision >= state.Store.Revision - 1;
+        var footprint = changesLeases || skipsRevisions ? Footprint.CompleteState : Footprint.CompleteKeys(keys);
         var written = batch.Puts.Select(put => put.Key).Concat(batch.Deletes).Select(KeyOrRange.Single);
-        return Footprint.ConditionalWrites(batch.Purge > 0 ? written.Prepend(new(keys.From, keys.RangeEnd)) : written);
+        return footprint.WithConditionalWrites(
+            batch.Purge > 0 ? written.Prepend(new(keys.From, keys.RangeEnd)) : written
+        );
     }
 
     static long QuotaCostOf(TenantBatch batch) =>

@@ -40,8 +40,11 @@ public static class MetaKeys
     /// <summary>The key of the tenant settings and the tenant ID counter.</summary>
     public static readonly byte[] TenantCatalog = [11];
 
-    /// <summary>The key of the progress of the command that is being applied in slices, if there is one.</summary>
+    /// <summary>The key of the command that is being applied in slices, if there is one.</summary>
     public static readonly byte[] SlicedCommand = [12];
+
+    /// <summary>The key of the progress of the <see cref="SlicedCommand"/>.</summary>
+    public static readonly byte[] SliceProgress = [15];
 
     /// <summary>The key of the quota bytes that sliced revisions have superseded.</summary>
     public static readonly byte[] SlicedHistory = [13];
@@ -66,7 +69,8 @@ public static class MetaKeys
         RemovedTenantKind = 30,
         LinkKind = 31,
         LinkPositionKind = 32,
-        FragmentKind = 33;
+        FragmentKind = 33,
+        SliceTicketKind = 34;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -80,6 +84,7 @@ public static class MetaKeys
     public static readonly byte[] RemovedTenants = [RemovedTenantKind];
     public static readonly byte[] Links = [LinkKind];
     public static readonly byte[] Fragments = [FragmentKind];
+    public static readonly byte[] SliceTickets = [SliceTicketKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
     public static readonly byte[] RevisionTimes = [RevisionTimeKind];
@@ -117,6 +122,8 @@ public static class MetaKeys
     public static byte[] Usage(uint id) => CreateKey(UsageKind, id);
 
     public static byte[] Link(uint tenant) => CreateKey(LinkKind, tenant);
+
+    public static byte[] SliceTicket(ulong id) => CreateKey(SliceTicketKind, id);
 
     public static byte[] LinkPosition(uint tenant) => CreateKey(LinkPositionKind, tenant);
 

@@ -44,7 +44,8 @@ public readonly record struct EffectiveLimits(
             WriteBytesPerSecond = Encode(WriteBytesPerSecond),
         };
 
-    static long Encode(long limit) => limit == None ? -1 : limit;
+    /// <summary>Returns a limit in the form of the API, in which -1 means no limit.</summary>
+    public static long Encode(long limit) => limit == None ? -1 : limit;
 
     static long Choose(long? own, long? cluster, long builtIn) =>
         (own is null or 0 ? cluster : own) switch

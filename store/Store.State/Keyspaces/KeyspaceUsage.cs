@@ -17,7 +17,7 @@ public readonly record struct KeyspaceUsage(
     HistoryLedger History
 )
 {
-    const int Numbers = 5;
+    const int Numbers = 6;
 
     public static KeyspaceUsage Empty { get; } = new(0, 0, 0, 0, HistoryLedger.Empty);
 
@@ -26,6 +26,9 @@ public readonly record struct KeyspaceUsage(
 
     /// <summary>The number of keys that the running or most recent operation has changed.</summary>
     public long OperationChanges { get; init; }
+
+    /// <summary>The <see cref="Bytes"/> at which the tenant's latest overdraft began. See <c>TenantQuota</c>.</summary>
+    internal long OverdraftStart { get; init; }
 
     /// <summary>The memory that trimming history cannot free, in bytes.</summary>
     public long ResidentBytes => IndexBytes + Leases * ResidentCost.Lease;
@@ -48,7 +51,7 @@ public readonly record struct KeyspaceUsage(
     internal byte[] Encode()
     {
         Span<byte> bytes = stackalloc byte[Numbers * sizeof(long)];
-        ReadOnlySpan<long> numbers = [Keys, KeyValueBytes, IndexBytes, Leases, OperationChanges];
+        ReadOnlySpan<long> numbers = [Keys, KeyValueBytes, IndexBytes, Leases, OperationChanges, OverdraftStart];
         for (var i = 0; i < Numbers; i++)
             BinaryPrimitives.WriteInt64BigEndian(bytes[(i * sizeof(long))..], numbers[i]);
         return [.. bytes, .. History.Encode()];
@@ -58,6 +61,10 @@ public readonly record struct KeyspaceUsage(
     {
         long Number(int i) => BinaryPrimitives.ReadInt64BigEndian(row.AsSpan(i * sizeof(long)));
         var history = HistoryLedger.Decode(row.AsSpan(Numbers * sizeof(long)));
-        return new(Number(0), Number(1), Number(2), Number(3), history) { OperationChanges = Number(4) };
+        return new(Number(0), Number(1), Number(2), Number(3), history)
+        {
+            OperationChanges = Number(4),
+            OverdraftStart = Number(5),
+        };
     }
 }

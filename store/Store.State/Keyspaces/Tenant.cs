@@ -17,6 +17,11 @@ public sealed class Tenant(TenantRecord record)
     /// <summary>The maximum name length, which fits a Kubernetes namespace, a dot, and a resource name.</summary>
     public const int MaxNameLength = 320;
 
+    /// <summary>
+    /// The maximum length of a new key. Keys stay in memory, and those of Kubernetes are below 1 KiB.
+    /// </summary>
+    public const int MaxKeyBytes = 4 << 10;
+
     public TenantRecord Record => record;
 
     /// <summary>The ID, which is positive and never reused. ID 0 denotes the keys outside all tenants.</summary>
@@ -49,7 +54,7 @@ public sealed class Tenant(TenantRecord record)
     public bool IsFenced => State != TenantState.Active;
 
     /// <summary>Whether the tenant's users are locked out. Its data stays consistent and available to root.</summary>
-    public bool IsSuspended => record.Suspended;
+    public bool IsSuspended => record.Suspended || record.SuspendedByOwner;
 
     /// <summary>The auth revision at which the tenant was created, or its fence or suspension last changed.</summary>
     public ulong Since => record.Since;

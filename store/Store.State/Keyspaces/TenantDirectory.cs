@@ -32,6 +32,17 @@ public sealed record TenantDirectory
             ? Math.Min(configured, RevisionLimits.MaxTarget)
             : RevisionLimits.DefaultMaxSource;
 
+    /// <summary>The sum of all tenants' quotas, in which an unlimited one exceeds any cluster's quota.</summary>
+    internal Int128 CommittedBytes =>
+        OwnQuotas + (Int128)DefaultQuotas * EffectiveLimits.Of(null, Catalog.Settings?.DefaultLimits).QuotaBytes;
+
+    /// <summary>
+    /// The sum of the quotas that are set on tenants, and the number of tenants that have the default.
+    /// </summary>
+    Int128 OwnQuotas { get; init; }
+
+    int DefaultQuotas { get; init; }
+
     ImmutableDictionary<uint, Tenant> ById { get; init; } = ImmutableDictionary<uint, Tenant>.Empty;
 
     ImmutableDictionary<string, Tenant> ByName { get; init; } = ImmutableDictionary<string, Tenant>.Empty;
@@ -103,6 +114,8 @@ public sealed record TenantDirectory
                 ServerNames(tenant).Select(name => KeyValuePair.Create(name, tenant))
             ),
             Bytes = others.Bytes + tenant.Bytes,
+            OwnQuotas = others.OwnQuotas + OwnQuotaOf(tenant),
+            DefaultQuotas = others.DefaultQuotas + (OwnQuotaOf(tenant) == 0 ? 1 : 0),
         };
     }
 
@@ -115,7 +128,12 @@ public sealed record TenantDirectory
             ByRole = ByRole.Remove(tenant.Role),
             ByServerName = ByServerName.RemoveRange(ServerNames(tenant)),
             Bytes = Bytes - tenant.Bytes,
+            OwnQuotas = OwnQuotas - OwnQuotaOf(tenant),
+            DefaultQuotas = DefaultQuotas - (OwnQuotaOf(tenant) == 0 ? 1 : 0),
         };
+
+    static long OwnQuotaOf(Tenant tenant) =>
+        tenant.Record.Limits is { QuotaBytes: not 0 } own ? EffectiveLimits.Of(own, cluster: null).QuotaBytes : 0;
 
     static RepeatedField<string> ServerNames(Tenant tenant) => tenant.Record.Endpoint?.ServerNames ?? [];
 

@@ -37,8 +37,6 @@ sealed class LeaseTable(AppliedBatch batch)
     /// <summary>A hash of all IDs and granted TTLs, which shows whether a standby's list is still current.</summary>
     public ulong Digest { get; private set; } = 1;
 
-    public LargeLeases LargeLeases { get; private set; } = LargeLeases.None;
-
     /// <summary>The lease whose keys are being deleted in slices. It has already been removed from the table.</summary>
     public LeaseInfo? Revoking { get; set; }
 
@@ -110,7 +108,6 @@ sealed class LeaseTable(AppliedBatch batch)
             Digest -= HashOf(lease);
             if (byTenant.TryGetValue(lease.Tenant, out var owned) && owned.Remove(id) && owned.Count == 0)
                 byTenant.Remove(lease.Tenant);
-            LargeLeases = LargeLeases.Without(lease);
         }
         batch.Delete(Table.Meta, MetaKeys.Lease(id.Value));
     }
@@ -132,11 +129,7 @@ sealed class LeaseTable(AppliedBatch batch)
         if (Revoking?.Id == id)
             Revoking.Attach(key);
 
-        if (Find(id) is not { } lease)
-            return;
-        lease.Attach(key);
-        if (lease.KeyCount == LargeLeases.MinKeys)
-            LargeLeases = LargeLeases.With(lease);
+        Find(id)?.Attach(key);
     }
 
     public void Detach(LeaseId id, byte[] key) => Find(id)?.Detach(key);

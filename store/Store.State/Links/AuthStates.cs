@@ -34,7 +34,8 @@ static class AuthStates
                     Limits = tenant.Record.Limits,
                     Endpoint = tenant.Record.Endpoint,
                     Owner = tenant.Record.Owner,
-                    Suspended = tenant.IsSuspended,
+                    Suspended = tenant.Record.Suspended,
+                    SuspendedByOwner = tenant.Record.SuspendedByOwner,
                 },
             },
         };

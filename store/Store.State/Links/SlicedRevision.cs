@@ -29,7 +29,7 @@ sealed class SlicedRevision(MvccStore store, ReplicationTable table, ClusterRepl
         store.BeginSlice(new RowId(new Revision(sliced.Revision), range.NextSub), sliced.SupersededBytes);
         var end = (int)Math.Min(changes.Count, range.NextSub + (long)sliced.Command.SliceKeys);
         var bytes = 0L;
-        for (var sub = range.NextSub; sub < end && bytes < SliceRunner.MaxSliceBytes; sub++)
+        for (var sub = range.NextSub; sub < end && bytes < SliceBudget.MaxBytes; sub++)
         {
             standby.WriteKey(changes[sub]);
             bytes += changes[sub].KeyValue.Length;

@@ -79,6 +79,7 @@ sealed class TenantDefinitions(AuthTable auth, TenantRunner tenants)
             if (isMirror || record.Endpoint is not { ServerNames.Count: > 0 })
                 record.Endpoint = source.Endpoint;
             record.Suspended = source.Suspended || (!isMirror && record.Suspended);
+            record.SuspendedByOwner = source.SuspendedByOwner || (!isMirror && record.SuspendedByOwner);
         });
         if (!updated.Record.Equals(tenant.Record))
             auth.SaveTenant(updated);

@@ -139,6 +139,8 @@ static class IndexReader
             return count;
         }
         var leaf = (LeafNode)node;
+        if (leaf.MaxMod <= revision)
+            return leaf.CandidatesAt(revision, from, to).Count;
         for (var slot = from; slot <= to; slot++)
             if (leaf.At(slot).TryAt(revision, out _))
                 count++;
@@ -188,9 +190,13 @@ static class IndexReader
             return true;
         }
         var leaf = (LeafNode)node;
-        for (var slot = start; slot >= from && slot <= to; slot += step)
+        for (var slots = leaf.CandidatesAt(revision, from, to); !slots.IsEmpty; )
+        {
+            var slot = descending ? slots.Highest : slots.Lowest;
             if (!visitor.Visit(leaf.At(slot)))
                 return false;
+            slots = slots.Without(slot);
+        }
         return true;
     }
 

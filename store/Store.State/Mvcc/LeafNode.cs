@@ -24,6 +24,7 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
     PackedKeys recent = PackedKeys.Empty;
     SlotSet recentSlots;
     SlotSet insertedSlots;
+    SlotSet liveSlots;
 
     /// <summary>
     /// The histories that are too long to store inline, one array per key in key order. Copies of the node share the
@@ -76,6 +77,16 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
     public KeyEntry At(int slot) => PartOf(slot, out var indexInPart).At(indexInPart, OlderAt(slot));
 
     /// <summary>
+    /// Returns the slots in [from, to] whose keys may exist at a revision. Deleted keys are skipped where possible,
+    /// because their number differs between members and so cannot be part of a command's cost.
+    /// </summary>
+    public SlotSet CandidatesAt(long revision, int from, int to)
+    {
+        var slots = MaxMod <= revision ? liveSlots : SlotSet.All;
+        return new(slots.Below(to + 1).Bits & ~slots.Below(from).Bits);
+    }
+
+    /// <summary>
     /// Returns the slot of the first key that is greater than or equal to <paramref name="key"/>, and whether it is an
     /// exact match.
     /// </summary>
@@ -100,13 +111,14 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
         SetOlder(slot, rows.OwnArray);
         Count++;
         Entries++;
-        Live += change.Tombstone ? 0 : 1;
+        liveSlots = liveSlots.WithSlotInserted(slot);
+        SetLive(slot, !change.Tombstone);
         MaxMod = Math.Max(MaxMod, change.Id.Main.Value);
     }
 
     public void Replace(int slot, ReadOnlySpan<byte> key, in KeyChange change, OlderRows rows)
     {
-        Live += (change.Tombstone ? 0 : 1) - (IsTombstone(slot) ? 0 : 1);
+        SetLive(slot, !change.Tombstone);
         var replaced = recentSlots.Has(slot) ? 1 : 0;
         recent = Recent.With(recentSlots.CountBelow(slot), replaced, key, change, rows);
         recentSlots = recentSlots.With(slot);
@@ -116,8 +128,8 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
 
     public void RemoveAt(int slot)
     {
-        if (!IsTombstone(slot))
-            Live--;
+        liveSlots = liveSlots.WithSlotRemoved(slot);
+        Live = liveSlots.Count;
         ResetTo(Keys.Without(slot));
         SetOlder(slot, null);
         olderSlots = olderSlots.WithSlotRemoved(slot);
@@ -137,6 +149,7 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
                 recent = recent,
                 recentSlots = recentSlots,
                 insertedSlots = insertedSlots,
+                liveSlots = liveSlots,
                 older = older,
                 olderSlots = olderSlots,
                 Count = Count,
@@ -175,13 +188,14 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
 
     public override void Recount()
     {
+        liveSlots = default;
         Live = 0;
         Entries = Count;
         MaxMod = 0;
         for (var slot = 0; slot < Count; slot++)
         {
             var entry = At(slot);
-            Live += entry.Tombstone ? 0 : 1;
+            SetLive(slot, !entry.Tombstone);
             MaxMod = Math.Max(MaxMod, entry.Main);
         }
     }
@@ -199,7 +213,11 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
         return ref packed;
     }
 
-    bool IsTombstone(int slot) => PartOf(slot, out var indexInPart).IsTombstone(indexInPart);
+    void SetLive(int slot, bool isLive)
+    {
+        liveSlots = isLive ? liveSlots.With(slot) : liveSlots.Without(slot);
+        Live = liveSlots.Count;
+    }
 
     /// <summary>
     /// The recently changed keys. They use the same common prefix as the packed keys, so that merging the two parts can
@@ -254,6 +272,12 @@ sealed class LeafNode(long cycle) : IndexNode(cycle)
 /// <summary>A set of leaf slots, stored as a bit mask.</summary>
 readonly record struct SlotSet(ulong Bits)
 {
+    public static SlotSet All => new(ulong.MaxValue);
+
+    public int Lowest => BitOperations.TrailingZeroCount(Bits);
+
+    public int Highest => BitOperations.Log2(Bits);
+
     public bool IsEmpty => Bits == 0;
 
     public int Count => BitOperations.PopCount(Bits);

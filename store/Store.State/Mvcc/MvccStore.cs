@@ -82,6 +82,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// </summary>
     public long ChangeBytes { get; private set; }
 
+    /// <summary>Receives each change of <see cref="HistoryBytes"/> with its key.</summary>
+    public required Action<ReadOnlySpan<byte>, long> OnHistoryAdded { get; init; }
+
     public long CachedBytes => Cache.Bytes;
 
     ValueCache Cache => storage.Cache;
@@ -269,7 +272,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         if (entry.IsRemovedByCompaction(revision))
         {
             ResidentBytes -= ResidentCost.ForKey(entry);
-            HistoryBytes -= ResidentCost.ForHistory(entry);
+            AddHistory(key, -ResidentCost.ForHistory(entry));
             index.Remove(key);
             return;
         }
@@ -430,8 +433,14 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         ResidentBytes += ResidentCost.ForKey(key.Length, older.Count, change) - ResidentCost.ForKey(old);
-        HistoryBytes += ResidentCost.ForHistory(key.Length, older.Count, change) - ResidentCost.ForHistory(old);
+        AddHistory(key, ResidentCost.ForHistory(key.Length, older.Count, change) - ResidentCost.ForHistory(old));
         index.Set(key, change, older);
+    }
+
+    void AddHistory(ReadOnlySpan<byte> key, long bytes)
+    {
+        HistoryBytes += bytes;
+        OnHistoryAdded(key, bytes);
     }
 
     void Record(RowId id, ReadOnlyMemory<byte> row, KeyEntry? previous)

@@ -308,12 +308,6 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         return new(memory, start + at, suffixBytes);
     }
 
-    public bool IsTombstone(int slot)
-    {
-        SuffixAt(slot, out var numbers);
-        return ((RecordFlags)memory[start + numbers]).HasFlag(RecordFlags.Tombstone);
-    }
-
     static int Write(Span<byte> buffer, in KeyChange change, OlderRows older)
     {
         var left = buffer[1..];

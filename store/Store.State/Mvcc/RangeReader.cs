@@ -84,7 +84,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
     /// <summary>Returns the first rows of a range at a revision, in key order.</summary>
     public List<FoundRow> Page(KeyRange range, long revision, int maxRows)
     {
-        var rows = new PlainRows(revision, maxRows);
+        var rows = new PlainRows(revision, Math.Min(maxRows, IndexReader.CountEntries(Root, range)));
         IndexReader.Walk(Root, range, revision, descending: false, ref rows);
         return rows.Found;
     }
@@ -161,13 +161,6 @@ readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Com
             keysOnly ? 0 : entry.Change.ValueBytes,
             entry.Change.Lease
         );
-
-    /// <summary>
-    /// Returns the length of the <see cref="Encoded"/> result for the given change, or <c>null</c> if compaction has
-    /// deleted its row.
-    /// </summary>
-    public int? EncodedSize(in KeyEntry entry, RowId id, bool keysOnly) =>
-        id == entry.Id ? EncodedSize(entry, keysOnly) : Encoded(entry.Found(id), keysOnly)?.Length;
 
     internal ReadOnlyMemory<byte>? Load(FoundRow found) => Rows.Load(found.Id, found.IsNewest);
 

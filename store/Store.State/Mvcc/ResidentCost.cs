@@ -61,6 +61,10 @@ static class ResidentCost
     public static long ForKey(in KeyEntry? entry) =>
         entry is { } known ? ForKey(known.KeyBytes, known.Older.Count, known.Change) : 0;
 
+    /// <summary>Returns the memory cost of a key without history.</summary>
+    public static long ForLiveKey(int keyBytes, long lease) =>
+        ForKey(keyBytes, olderRevisions: 0, default(KeyChange) with { Lease = lease });
+
     /// <summary>
     /// Returns the part of a key's memory cost that compaction frees. For a live key, this is the cost of its older
     /// revisions. For a deleted key, it is the entire cost.

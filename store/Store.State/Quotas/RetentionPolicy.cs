@@ -45,7 +45,7 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
         {
             var compactsShared = AutoCompacts && StatePressure.CompactionTarget(view, MaxResidentBytes) is not null;
             var compactsTenants = StatePressure.IsHistoryWorthCompacting(view, MaxResidentBytes);
-            if (Largest(view, compactsShared, compactsTenants) is { } trim)
+            if (Largest(view, MemoryPerByte(view), compactsShared, compactsTenants) is { } trim)
                 return trim;
             // Small remainders are below the resolution of the ledgers.
             if (Expire(view, view.Revision.Value) is { } rest)
@@ -53,25 +53,42 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
         }
         if (
             RetainedBytes(view) <= MaxBytes
-            || Largest(view, compactsShared: false, compactsTenants: true) is not { } next
+            || Largest(view, _ => 1, compactsShared: false, compactsTenants: true) is not { } next
         )
             return null;
         next.Revision = Math.Min(next.Revision, recent());
         return next.Revision > view.HistoryFloors.At(FirstKey(view, next.Keyspace)) ? next : null;
     }
 
-    static TrimHistory? Largest(StateView view, bool compactsShared, bool compactsTenants)
+    /// <summary>
+    /// Returns the memory that one byte of a keyspace's history uses. It is high for deleted keys and for small values.
+    /// </summary>
+    static Func<uint, double> MemoryPerByte(StateView view)
+    {
+        var outsideTenants = view.HistoryBytes - view.HistoryMemory.Values.Sum();
+        return id => (double)view.HistoryMemory.GetValueOrDefault(id, outsideTenants) / view.UsageOf(id).History.Bytes;
+    }
+
+    /// <param name="costPerByte">The amount of the scarce resource that a byte of a keyspace's history uses.</param>
+    static TrimHistory? Largest(
+        StateView view,
+        Func<uint, double> costPerByte,
+        bool compactsShared,
+        bool compactsTenants
+    )
     {
         var largest = default(TrimHistory);
-        var most = 0L;
+        var most = 0.0;
         foreach (var (id, usage) in view.Usage)
         {
             // A running restore holds the history that it reads.
-            if (usage.History.Bytes <= most || view.Auth.Tenants.Find(id)?.State == TenantState.Restoring)
+            if (usage.History.Bytes == 0 || view.Auth.Tenants.Find(id)?.State == TenantState.Restoring)
                 continue;
             var compacts = id == 0 ? compactsShared : compactsTenants;
             var upTo = compacts ? view.Revision.Value : view.CompactionPoints.At(FirstKey(view, id));
-            if (usage.History.BytesUpTo(upTo) is var bytes && bytes <= most)
+            var bytes = usage.History.BytesUpTo(upTo);
+            var cost = bytes * costPerByte(id);
+            if (cost <= most)
                 continue;
             var revision = Math.Min(upTo, usage.History.RevisionToFree((bytes + 1) / 2));
             largest = new()
@@ -80,7 +97,7 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
                 Revision = revision,
                 Compact = compacts,
             };
-            most = bytes;
+            most = cost;
         }
         return largest;
     }

@@ -20,7 +20,7 @@ public static class StatePressure
     /// once, because retained history must never cause a write to be rejected.
     /// </summary>
     public static bool CanRetainHistory(StateView view, long limit) =>
-        view.HistoryBytes < (MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes)) / 2
+        view.HistoryBytes < HistoryCapacity(view, limit) / 2
         && view.Cluster.Disks.Values.All(level => level == Protocol.Replicated.DiskLevel.Sufficient);
 
     /// <summary>
@@ -36,11 +36,43 @@ public static class StatePressure
     /// </summary>
     public static Revision? CompactionTarget(StateView view, long limit)
     {
-        var available = MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes);
         // Wait for a running compaction to finish, because the memory that it will free is still counted as used.
-        if (view.IsCompacting || view.HistoryBytes < available / 4 * 3 || !IsHistoryWorthCompacting(view, limit))
+        if (view.IsCompacting || !IsHistoryScarce(view, limit))
             return null;
         var revisions = view.Revision.Value - view.Compacted.Value;
         return revisions > 0 ? new Revision(view.Revision.Value - revisions / 2) : null;
     }
+
+    /// <summary>Returns whether history uses three quarters of the memory that live data leaves.</summary>
+    internal static bool IsHistoryScarce(StateView view, long limit) =>
+        view.HistoryBytes >= HistoryCapacity(view, limit) / 4 * 3 && IsHistoryWorthCompacting(view, limit);
+
+    /// <summary>
+    /// Returns whether a tenant must stop writing because trimming has fallen behind. This applies to the tenants with
+    /// about the most history, which are trimmed next.
+    /// </summary>
+    internal static bool OutrunsTrimming(StateView view, long limit, uint tenant)
+    {
+        var own = view.HistoryMemory.GetValueOrDefault(tenant);
+        return IsHistoryScarce(view, limit)
+            && own > view.HistoryBytes / 2 / view.HistoryMemory.Count
+            && own > view.HistoryMemory.Values.Max() / 2;
+    }
+
+    /// <summary>
+    /// Returns the bytes by which a writer may exceed the limit. Tenants' history is about to be trimmed, so it stops
+    /// neither root nor a tenant that uses less than half of the average.
+    /// </summary>
+    /// <param name="tenant">The writer's tenant, or zero.</param>
+    internal static long ToleranceFor(StateView view, long limit, uint tenant)
+    {
+        var own = view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
+        var isSmall = tenant == 0 || own < view.ResidentBytes / 2 / view.HistoryMemory.Count;
+        return isSmall ? Math.Min(view.HistoryMemory.Values.Sum(), MaxTolerance(limit)) : 0;
+    }
+
+    internal static long MaxTolerance(long limit) => limit / 4;
+
+    static long HistoryCapacity(StateView view, long limit) =>
+        MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes);
 }

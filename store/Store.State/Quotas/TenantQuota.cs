@@ -1,53 +1,128 @@
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
 using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
-using Store.State.Requests;
 
 namespace Store.State.Quotas;
 
+/// <summary>What a write adds to its tenant's <see cref="KeyspaceUsage"/>.</summary>
+readonly record struct TenantGrowth(long Bytes, long ResidentBytes, bool AddsKeys);
+
 /// <summary>
-/// Enforces the quota and the lease limit on the requests of a tenant's users. Unlike <see cref="Quota"/>, it raises no
-/// alarm and ignores history. A write that does not grow the tenant is always allowed.
+/// Limits what a tenant stores: its data, the memory of its keys, the length of a key, and its leases. Unlike
+/// <see cref="Quota"/>, it raises no alarm and ignores history. A write that does not grow the tenant is always
+/// allowed.
 /// </summary>
-/// <remarks>
-/// Updates and lease grants may exceed the quota by a tenth. Kubernetes must add a deletion timestamp to an object
-/// before it can delete it, so a full tenant could otherwise never free space.
-/// </remarks>
-sealed class TenantQuota(MvccStore store, AuthTable auth, UsageTable usage)
+sealed class TenantQuota(MvccStore store, LeaseTable leases, AuthTable auth, UsageTable usage, Quota cluster)
 {
-    public StoreError AdmitPuts(Tenant tenant, ReadOnlySpan<PutRequest> puts)
+    const long MinOverdraftBytes = 64 << 10;
+
+    /// <summary>The memory of all current keys and leases, which is the same on every member.</summary>
+    public long LiveResidentBytes =>
+        ResidentCost.Total(store.ResidentBytes - store.HistoryBytes, leases.Count, authBytes: 0);
+
+    TenantDirectory Tenants => auth.View.Tenants;
+
+    public StoreError AdmitPuts(Command command, Tenant tenant, ReadOnlySpan<PutRequest> puts)
     {
-        // Most tenants are far below their quota, so the keys are looked up only if the worst case does not fit.
-        var worstCase = 0L;
-        foreach (var put in puts)
-            worstCase += RequestValidation.QuotaCost(put);
-        if (Admit(tenant, worstCase, addsKeys: true) == StoreError.None)
+        if (AddsLongKey(tenant, puts))
+            return StoreError.TenantKeyTooLong;
+        // Most tenants are far below their limits, so the keys are looked up only if the worst case does not fit.
+        return Admit(command, tenant, GrowthOf(puts, assumesNewKeys: true)) == StoreError.None
+            ? StoreError.None
+            : Admit(command, tenant, GrowthOf(puts, assumesNewKeys: false));
+    }
+
+    public StoreError AdmitLease(Command command, Tenant tenant) =>
+        usage[tenant.Id].Leases >= Tenants.LimitsOf(tenant).MaxLeases
+            ? StoreError.TenantLeaseLimit
+            : Admit(command, tenant, new TenantGrowth(LeaseTable.Cost, ResidentCost.Lease, AddsKeys: false));
+
+    /// <summary>
+    /// Checks the keys of an import, which come from the tenant although root sends them. The size of the data was
+    /// checked before the import began. Any other tenant command is allowed.
+    /// </summary>
+    public StoreError AdmitImport(Command command)
+    {
+        if (
+            command.Tenant.Batch is not { } batch
+            || Tenants.Find(batch.Tenant) is not { State: TenantState.Importing } tenant
+        )
             return StoreError.None;
-        var growth = 0L;
+        ReadOnlySpan<PutRequest> puts = [.. batch.Puts];
+        return AddsLongKey(tenant, puts)
+            ? StoreError.TenantKeyTooLong
+            : AdmitMemory(command, tenant, GrowthOf(puts, assumesNewKeys: false).ResidentBytes);
+    }
+
+    /// <summary>Can return <c>NoSpace</c> or <c>TenantMemoryLimit</c>.</summary>
+    public StoreError Admit(Command command, Tenant tenant, TenantGrowth growth)
+    {
+        var used = usage[tenant.Id];
+        var limit = new SharedCapacity(command.QuotaBytes, cluster.LiveBytes).DataAllowanceOf(tenant, used, Tenants);
+        var fits =
+            growth.Bytes <= 0
+            || used.Bytes + growth.Bytes <= limit
+            || (!growth.AddsKeys && FitsOverdraft(tenant, limit, growth.Bytes));
+        return fits ? AdmitMemory(command, tenant, growth.ResidentBytes) : StoreError.NoSpace;
+    }
+
+    StoreError AdmitMemory(Command command, Tenant tenant, long growth)
+    {
+        var used = usage[tenant.Id];
+        var limit = new SharedCapacity(command.MemoryBytes, LiveResidentBytes).MemoryAllowanceOf(used, Tenants);
+        return growth <= 0 || used.ResidentBytes + growth <= limit ? StoreError.None : StoreError.TenantMemoryLimit;
+    }
+
+    /// <summary>
+    /// Decides on an update or lease beyond the limit. Kubernetes must add a deletion timestamp to an object before it
+    /// can delete it, so a full tenant could otherwise never free space.
+    /// </summary>
+    /// <remarks>
+    /// The overdraft starts at the limit, or at the usage if the limit was lowered far below it. One write can take
+    /// only an eighth of what is left, so large updates never use up the room for small ones. Deletions repay it.
+    /// </remarks>
+    bool FitsOverdraft(Tenant tenant, long limit, long growth)
+    {
+        var used = usage[tenant.Id];
+        var start = Math.Max(limit, Math.Min(used.OverdraftStart, used.Bytes));
+        // The tenant's own writes never reach the end, so they cannot move the start forward.
+        if (used.Bytes >= EndOfOverdraft(start))
+            start = used.Bytes;
+        usage.SetOverdraftStart(tenant.Id, start);
+        return growth <= (EndOfOverdraft(start) - used.Bytes) / 8;
+    }
+
+    static long EndOfOverdraft(long start) => start + Math.Max(start / 16, MinOverdraftBytes);
+
+    bool AddsLongKey(Tenant tenant, ReadOnlySpan<PutRequest> puts)
+    {
+        var maxStoredBytes = Tenant.MaxKeyBytes + (tenant.IsRoleTenant ? 0 : Keyspace.PrefixBytes);
+        foreach (var put in puts)
+            if (put.Key.Length > maxStoredBytes && store.Find(put.Key.Span) is null)
+                return true;
+        return false;
+    }
+
+    TenantGrowth GrowthOf(ReadOnlySpan<PutRequest> puts, bool assumesNewKeys)
+    {
+        var bytes = 0L;
+        var residentBytes = 0L;
         var addsKeys = false;
         foreach (var put in puts)
         {
-            var old = store.Find(put.Key.Span);
+            var old = assumesNewKeys ? null : store.Find(put.Key.Span);
             addsKeys |= old is null;
             if (!put.IgnoreValue)
-                growth += SpaceUsage.CostOf(put.Key.Length, put.Value.Length) - (old?.Cost ?? 0);
+                bytes += SpaceUsage.CostOf(put.Key.Length, put.Value.Length) - (old?.Cost ?? 0);
+            if (put.IgnoreLease)
+                continue;
+            residentBytes += ResidentCost.ForLiveKey(put.Key.Length, put.Lease);
+            residentBytes -= old is { } entry ? ResidentCost.ForLiveKey(entry.KeyBytes, entry.Change.Lease) : 0;
         }
-        return Admit(tenant, growth, addsKeys);
-    }
-
-    public StoreError AdmitLease(Tenant tenant) =>
-        usage[tenant.Id].Leases >= auth.View.Tenants.LimitsOf(tenant).MaxLeases
-            ? StoreError.TenantLeaseLimit
-            : Admit(tenant, LeaseTable.Cost, addsKeys: false);
-
-    /// <summary>Returns <c>NoSpace</c> if the tenant may not grow by the given number of bytes.</summary>
-    public StoreError Admit(Tenant tenant, long growth, bool addsKeys)
-    {
-        var quota = auth.View.Tenants.LimitsOf(tenant).QuotaBytes;
-        return growth <= 0 || usage[tenant.Id].Bytes + growth <= (addsKeys ? quota : quota + quota / 10)
-            ? StoreError.None
-            : StoreError.NoSpace;
+        return new TenantGrowth(bytes, residentBytes, addsKeys);
     }
 }

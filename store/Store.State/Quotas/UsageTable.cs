@@ -68,6 +68,9 @@ sealed class UsageTable(AppliedBatch batch, AuthTable auth)
     public void SetOperationChanges(uint tenant, long changes) =>
         Edit(tenant) = this[tenant] with { OperationChanges = changes };
 
+    public void SetOverdraftStart(uint tenant, long bytes) =>
+        Edit(tenant) = this[tenant] with { OverdraftStart = bytes };
+
     public void CountLeases(uint tenant, int leases)
     {
         if (auth.View.Tenants.Find(tenant) is not null)

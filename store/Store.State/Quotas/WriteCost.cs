@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.History;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
+using Store.State.Requests;
 using Store.State.Views;
 
 namespace Store.State.Quotas;
@@ -20,6 +20,7 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
     public const long EntryBytes = 512;
 
     const long BytesPerKey = 16;
+    const long BytesPerPut = 512;
     const long CompactionBytes = 16 << 10;
 
     /// <summary>A compaction rewrites the compaction points of all tenants.</summary>
@@ -27,6 +28,14 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
 
     /// <summary>The longest time for which the work of one request can delay later requests.</summary>
     const long MaxWorkSeconds = 10;
+
+    /// <summary>
+    /// The key visits that any write may add to its estimate. They suffice to read one large value.
+    /// </summary>
+    const long UnscheduledVisits = 50_000;
+
+    /// <summary>The key visits that this cost covers when the request is applied, or zero for no limit.</summary>
+    public long MaxKeyVisits { get; init; }
 
     [Flags]
     enum Effects
@@ -38,28 +47,28 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
     }
 
     /// <summary>Returns the cost of a validated request, or <c>null</c> for a read-only transaction.</summary>
-    /// <param name="maxCost">The number of copied bytes above which counting stops.</param>
-    public static WriteCost? Of(StateView view, IMessage request, long requestBytes, long maxCost)
+    public static WriteCost? Of(StateView view, IMessage request, long requestBytes, CommandCost estimate)
     {
         var effects = EffectsOf(request);
         if (effects == Effects.None)
             return null;
         var copies = (effects & Effects.Copies) != Effects.None;
-        var estimate = request switch
-        {
-            TxnRequest txn => view.EstimateCost(txn, maxCost),
-            DeleteRangeRequest { RangeEnd.IsEmpty: false } delete => view.EstimateCost(delete, maxCost: 0),
-            PutRequest put when copies => view.EstimateCost(put, maxCost),
-            _ => default,
-        };
         return new(
             EntryBytes + requestBytes + (copies ? estimate.ResponseCost : 0),
             request is CompactionRequest
                 ? CompactionBytes + CompactionBytesPerTenant * view.Auth.Tenants.All.Length
-                : BytesPerKey * (estimate.KeyVisits + estimate.Deletions),
+                : BytesPerKey * (estimate.KeyVisits + estimate.Deletions)
+                    + BytesPerPut * Math.Max(0, estimate.Puts - 1),
             (effects & Effects.Puts) != Effects.None
-        );
+        )
+        {
+            MaxKeyVisits = request is TxnRequest or PutRequest ? 2 * estimate.KeyVisits + UnscheduledVisits : 0,
+        };
     }
+
+    /// <summary>Returns the cost, in bytes, of the key visits by which a command has exceeded its estimate.</summary>
+    public static long OfExcess(long keyVisits, CommandCost estimate) =>
+        BytesPerKey * Math.Max(0, keyVisits - estimate.KeyVisits);
 
     /// <summary>Returns the total cost at a rate, in bytes.</summary>
     public long At(long bytesPerSecond) =>
@@ -70,10 +79,10 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
         {
             PutRequest put => put.IgnoreValue ? Effects.Puts | Effects.Copies : Effects.Puts,
             TxnRequest txn => EffectsOf(txn.Success) | EffectsOf(txn.Failure),
-            LeaseGrantRequest or LockRequest or CampaignRequest or ProclaimRequest => Effects.Puts,
-            RestoreRequest or RevertRequest => Effects.Puts,
+            DeleteRangeRequest or LeaseRevokeRequest or CompactionRequest => Effects.Deletes,
+            UnlockRequest or ResignRequest => Effects.Deletes,
             null => Effects.None,
-            _ => Effects.Deletes,
+            _ => Effects.Puts,
         };
 
     static Effects EffectsOf(RepeatedField<RequestOp> operations)

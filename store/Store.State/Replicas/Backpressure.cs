@@ -1,5 +1,6 @@
 using Store.Raft.Consensus;
 using Store.Raft.Messages;
+using Store.State.Quotas;
 
 namespace Store.State.Replicas;
 
@@ -94,7 +95,7 @@ sealed class Backpressure(
     /// </summary>
     Message.Propose DropOverMemoryLimit(Message.Propose propose)
     {
-        var tolerance = options.State.MaxResidentBytes / 4;
+        var tolerance = StatePressure.MaxTolerance(options.State.MaxResidentBytes);
         if (state.View.ResidentBytes <= options.State.MaxResidentBytes)
             return propose;
         return propose with

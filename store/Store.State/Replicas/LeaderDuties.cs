@@ -1,6 +1,5 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.Raft;
 using Store.State.Commands;
 using Store.State.Leases;
 
@@ -23,11 +22,9 @@ sealed class LeaderDuties
     readonly RevisionTimeRecorder revisionTimes;
     readonly LeaderLeases leases;
     readonly LeaseExpiry expiry;
+    readonly SliceProposer slices;
     readonly ClusterMetadataUpdater metadata;
     long nextCheckTick;
-
-    /// <summary>The index of the slice that this leader has in flight.</summary>
-    LogIndex lastSliceIndex;
 
     public LeaderDuties(
         ReplicaOptions options,
@@ -50,6 +47,7 @@ sealed class LeaderDuties
         var leaseClock = new LeaseClock(options.TickMilliseconds);
         leases = new LeaderLeases(leaseClock, clock, state, proposer);
         expiry = new LeaseExpiry(leaseClock, clock, state, proposer);
+        slices = new SliceProposer(clock, state, proposer);
         metadata = new ClusterMetadataUpdater(options, clock, proposer);
     }
 
@@ -73,7 +71,7 @@ sealed class LeaderDuties
     {
         leases.Reset();
         expiry.Reset();
-        lastSliceIndex = LogIndex.Zero;
+        slices.Reset();
         if (!leader.IsSelf)
             return;
         leases.BeginLeadership();
@@ -91,7 +89,7 @@ sealed class LeaderDuties
     {
         if (!IsOnDuty)
             return;
-        ProposeSlice();
+        slices.ProposeIfDue();
         if (leases.IsCaughtUp)
             leases.LoadMore();
         if (clock.Now >= nextCheckTick)
@@ -102,7 +100,7 @@ sealed class LeaderDuties
     {
         if (leader.IsSelf)
             UpdateLeases(results);
-        ProposeSlice();
+        slices.ProposeIfDue();
     }
 
     void RunPeriodicChecks()
@@ -127,20 +125,8 @@ sealed class LeaderDuties
             expiry.OnApplied(results[i]);
         }
         if (expiry.TryRequeueLocked())
-            nextCheckTick = clock.Now + LockedProposals.YieldTicks;
+            nextCheckTick = clock.Now;
         if (!removal.IsRemoved)
             expiry.ProposeNextBatch();
-    }
-
-    /// <summary>
-    /// Proposes the next slice after the previous one has been applied, so that a client write waits behind at most
-    /// one.
-    /// </summary>
-    void ProposeSlice()
-    {
-        if (!state.Machine.IsSlicing || state.Applied < lastSliceIndex)
-            return;
-        if (proposer.TryPropose(new Command { NextSlice = new() }))
-            lastSliceIndex = proposer.LastIndex;
     }
 }

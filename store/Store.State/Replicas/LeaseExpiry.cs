@@ -20,17 +20,14 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     /// </summary>
     const int MaxBatchCost = 1_000;
 
-    /// <summary>The leases whose revocation has been proposed but has not taken effect.</summary>
-    readonly HashSet<LeaseId> revoking = [];
+    /// <summary>The tickets of the revocations that wait for a sliced command. Each is the ID of its lease.</summary>
+    readonly SortedSet<ulong> locked = [];
 
     /// <summary>Whether there may be expired leases whose revocation has not been proposed yet.</summary>
     bool isRunning;
 
     /// <summary>The index of the last entry in the in-flight batch.</summary>
     LogIndex batchEnd;
-
-    /// <summary>Whether an entry of the leader, which may be a revocation, found its keys locked.</summary>
-    bool wasLocked;
 
     public long RevocationsProposed { get; private set; }
 
@@ -43,7 +40,7 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
 
     public void Reset()
     {
-        revoking.Clear();
+        locked.Clear();
         isRunning = false;
         batchEnd = LogIndex.Zero;
     }
@@ -59,25 +56,22 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
 
     public void OnApplied(ApplyResult result)
     {
-        wasLocked |= result is { Error: StoreError.KeysLocked, RequestId: 0 };
-        if (result.Revoked is { IsNone: false } revoked)
-            revoking.Remove(revoked);
+        if (result is { Error: StoreError.KeysLocked, RequestId: 0 })
+            locked.Add(result.Ticket);
     }
 
     /// <summary>
-    /// Schedules the locked revocations again if the sliced command has finished. Expiry then pauses until the next
-    /// call to <see cref="Start"/>.
+    /// Schedules the waiting revocations whose turn has come for the next call to <see cref="Start"/>.
     /// </summary>
     public bool TryRequeueLocked()
     {
-        if (!wasLocked || state.Machine.IsSlicing)
+        if (locked.Count == 0)
             return false;
-        foreach (var id in revoking)
-            leases.Requeue(id, clock.Now);
-        revoking.Clear();
-        wasLocked = false;
-        Pause();
-        return true;
+        var due = locked.Where(state.Machine.IsDue).ToList();
+        foreach (var ticket in due)
+            leases.Requeue(new LeaseId((long)ticket), clock.Now);
+        locked.ExceptWith(due);
+        return due.Count > 0;
     }
 
     public void ProposeNextBatch()
@@ -100,10 +94,8 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
             if (FindExpirable(state.Machine, id) is not { } lease)
             {
                 leases.Remove(id);
-                revoking.Remove(id);
                 continue;
             }
-            revoking.Add(id);
             batch.Add(proposer.Encode(new Command { LeaseRevoke = new() { ID = id.Value } }));
             cost += lease.KeyCount;
         }

@@ -79,8 +79,6 @@ sealed class ProposalTracker
     public void Add(ulong requestId, ReadOnlyMemory<byte> command)
     {
         pending.Add(requestId, command, clock.Now);
-        if (locked.TryQueueBehind(requestId))
-            return;
         queued.Add(new ProposedEntry(EntryKind.Normal, command));
         queuedIds.Add(requestId);
         HasWork = true;

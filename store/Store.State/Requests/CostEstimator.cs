@@ -1,266 +1,243 @@
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Leases;
 using Store.State.Mvcc;
+using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State.Requests;
 
-/// <summary>The estimated cost of applying a command.</summary>
-/// <param name="ResponseCost">
-/// An upper bound on the memory for the response, in bytes, provided that the state does not change.
-/// </param>
-/// <param name="Deletions">The maximum number of keys that the command deletes.</param>
-/// <param name="KeyVisits">
-/// The number of key visits, counting repeated visits. A transaction of a few kilobytes can scan the whole keyspace
-/// many times and block all other commands.
-/// </param>
-public readonly record struct CommandCost(long ResponseCost, long Deletions, long KeyVisits = 0)
-{
-    /// <summary>The maximum number of key visits per command. This many visits take a few tenths of a second.</summary>
-    public const long MaxKeyVisits = 1_000_000;
-
-    /// <summary>
-    /// Combines the costs of the two branches of a transaction. Only one branch runs, so the result uses the larger
-    /// response cost and deletion count. Key visits are added instead, because both branches are estimated again at
-    /// apply time, and estimating a branch can visit as many keys as running it.
-    /// </summary>
-    internal static CommandCost ForBranches(CommandCost a, CommandCost b) =>
-        new(Math.Max(a.ResponseCost, b.ResponseCost), Math.Max(a.Deletions, b.Deletions), a.KeyVisits + b.KeyVisits);
-
-    public static CommandCost operator +(CommandCost a, CommandCost b) =>
-        new(a.ResponseCost + b.ResponseCost, a.Deletions + b.Deletions, a.KeyVisits + b.KeyVisits);
-}
-
 /// <summary>
-/// Estimates the memory and time that a command needs. The estimate is computed before the command is proposed, because
-/// a committed entry cannot be rejected. The sizes of current values come from the key index, so values are read only
-/// for earlier revisions.
+/// Determines the cost of one request before any of it runs. The cost of a write depends only on the replicated state,
+/// so every member rejects the same commands. Counting stops at the first exceeded limit, which bounds its own time.
 /// </summary>
-/// <param name="maxCost">The response cost, in bytes, above which the estimator stops counting.</param>
-readonly struct CostEstimator(RangeReader reader, long maxCost)
+/// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
+/// <param name="maxVisits">The number of key visits above which counting stops.</param>
+/// <param name="leases">The leases, or <c>null</c> in a view, which does not have them.</param>
+struct CostEstimator(RangeReader reader, long maxCost, long maxVisits, LeaseTable? leases)
 {
-    /// <summary>
-    /// Estimates the cost of a transaction. Both branches are considered because the branch is not chosen until the
-    /// transaction is applied.
-    /// </summary>
-    public CommandCost Estimate(TxnRequest request)
-    {
-        var visits = 0L;
-        for (var i = 0; i < request.Compare.Count && visits <= CommandCost.MaxKeyVisits; i++)
-            visits += KeyVisits(request.Compare[i]);
-        var total = new CommandCost(0, 0, visits);
-        return visits > CommandCost.MaxKeyVisits
-            ? total
-            : total + CommandCost.ForBranches(Estimate(request.Success), Estimate(request.Failure));
-    }
+    VisitWeights weights = VisitWeights.Write;
+    long responseCost;
+    long deletions;
+    long visits;
+    long leaseKeys;
 
-    /// <summary>
-    /// Returns whether the transaction would visit too many keys in the current state. The check is repeated at apply
-    /// time, because the keyspace can grow after the proposal. For example, a single restore command can add 100,000
-    /// keys. Every member must reach the same result, so only keys are counted. That count does not depend on a
-    /// member's memory or compaction progress.
-    /// </summary>
-    /// <remarks>
-    /// Counting the keys at an old revision takes as long as reading them, so a cheap upper bound is checked first. The
-    /// bound can differ between members, but the final result cannot.
-    /// </remarks>
-    public static bool IsTooLong(RangeReader reader, TxnRequest request)
-    {
-        var estimator = new CostEstimator(reader, 0);
-        return estimator.CountKeys(request, exactly: false) > CommandCost.MaxKeyVisits
-            && estimator.CountKeys(request, exactly: true) > CommandCost.MaxKeyVisits;
-    }
+    // The preceding operations of the transaction, which are not in the index yet.
+    Written? written;
+    long puts;
+    long putBytes;
+    long rangeDeletions;
+    long singleDeletions;
 
-    /// <summary>Counts the keys that a transaction visits.</summary>
-    /// <param name="exactly">If <c>false</c>, returns an upper bound in O(log n) time per range.</param>
-    long CountKeys(TxnRequest request, bool exactly)
-    {
-        var keys = 0L;
-        foreach (var compare in request.Compare)
-            keys += CountKeys(compare);
-        return keys + Math.Max(CountKeys(request.Success, exactly), CountKeys(request.Failure, exactly));
-    }
+    readonly CommandCost Cost => new(responseCost, deletions, visits) { LeaseKeys = leaseKeys, Puts = puts };
 
-    long CountKeys(RepeatedField<RequestOp> operations, bool exactly)
-    {
-        var keys = 0L;
-        for (var i = 0; i < operations.Count && keys <= CommandCost.MaxKeyVisits; i++)
-        {
-            if (operations[i].RequestTxn is { } nested)
-                keys += CountKeys(nested, exactly);
-            else if (operations[i].RequestRange is { } range && reader.Check(range) == StoreError.None)
-                keys += CountKeys(range, exactly);
-        }
-        return keys;
-    }
+    readonly bool IsExceeded => visits > maxVisits || responseCost > maxCost;
 
-    long CountKeys(Compare compare)
-    {
-        var range = new KeyRange(compare.Key.Span, compare.RangeEnd.Span);
-        return range.IsSingle ? 0 : IndexReader.Count(reader.Root, range, reader.Current);
-    }
-
-    /// <summary>
-    /// Counts the keys that a range request visits. Returns zero for a single key or an unfiltered count.
-    /// </summary>
-    long CountKeys(RangeRequest request, bool exactly)
-    {
-        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
-        if (range.IsSingle || (request.CountOnly && !RangeReader.HasFilters(request)))
-            return 0;
-        var keys = IndexReader.Count(reader.Root, range, reader.Current);
-        if (request.Revision > 0)
-            keys = exactly
-                ? Math.Max(keys, IndexReader.Count(reader.Root, range, request.Revision))
-                : IndexReader.CountEntries(reader.Root, range);
-        return request.Limit > 0 && RangeReader.IsPlain(request) ? Math.Min(request.Limit, keys) : keys;
-    }
-
-    long KeyVisits(Compare compare)
-    {
-        var keys = CountKeys(compare);
-        return compare.Target != Compare.Types.CompareTarget.Value || keys > CommandCost.MaxKeyVisits
-            ? keys
-            : keys + ValueVisits(new(compare.Key.Span, compare.RangeEnd.Span), reader.Current);
-    }
-
-    /// <summary>
-    /// Returns the cost of reading and comparing values, expressed in key visits. Reading one kilobyte takes about as
-    /// long as visiting one key. The response size limit does not bound this cost, because the values are not part of
-    /// the response.
-    /// </summary>
-    long ValueVisits(KeyRange range, long revision) =>
-        new CostEstimator(reader, CommandCost.MaxKeyVisits << 10).Estimate(range, revision) >> 10;
-
-    long KeyVisits(RangeRequest request)
-    {
-        var keys = request.Revision > 0 ? HistoricalKeyVisits(request) : CountKeys(request, exactly: true);
-        if (
-            request.SortTarget != RangeRequest.Types.SortTarget.Value
-            || keys > CommandCost.MaxKeyVisits
-            || (request.CountOnly && !RangeReader.HasFilters(request))
-        )
-            return keys;
-        return keys
-            + ValueVisits(
-                new(request.Key.Span, request.RangeEnd.Span),
-                request.Revision > 0 ? request.Revision : reader.Current
-            );
-    }
-
-    /// <summary>
-    /// Counts the key visits of a range request at a past revision. The index stores key counts only for the current
-    /// revision, so even a count-only request or a request with a limit scans the whole range. The scan includes
-    /// deleted keys and keys that were created later.
-    /// </summary>
-    long HistoricalKeyVisits(RangeRequest request)
-    {
-        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
-        return range.IsSingle ? 0 : IndexReader.CountEntries(reader.Root, range);
-    }
-
-    CommandCost Estimate(RepeatedField<RequestOp> operations)
-    {
-        var total = default(CommandCost);
-        for (
-            var i = 0;
-            i < operations.Count && total.KeyVisits <= CommandCost.MaxKeyVisits && total.ResponseCost <= maxCost;
-            i++
-        )
-            total += operations[i].RequestCase switch
-            {
-                RequestOp.RequestOneofCase.RequestRange => Estimate(operations[i].RequestRange),
-                RequestOp.RequestOneofCase.RequestPut => Estimate(operations[i].RequestPut),
-                RequestOp.RequestOneofCase.RequestDeleteRange => Estimate(operations[i].RequestDeleteRange),
-                RequestOp.RequestOneofCase.RequestTxn => Estimate(operations[i].RequestTxn),
-                _ => default,
-            };
-        return total;
-    }
-
-    /// <summary>
-    /// Estimates the memory for a put. With ignore_value, a request of a few bytes copies an entire value.
-    /// </summary>
-    public CommandCost Estimate(PutRequest request) =>
-        request.PrevKv || request.IgnoreValue
-            ? new(Estimate(new KeyRange(request.Key.Span, []), reader.Current), Deletions: 0)
-            : default;
-
-    public CommandCost Estimate(DeleteRangeRequest request)
-    {
-        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
-        return new(
-            request.PrevKv ? Estimate(range, reader.Current) : 0,
-            range.IsSingle ? 1 : IndexReader.Count(reader.Root, range, reader.Current)
-        );
-    }
-
-    CommandCost Estimate(RangeRequest request)
-    {
-        var error = reader.Check(request);
-        if (error == StoreError.Compacted)
-            return default;
-        // Count the key visits even if the requested revision does not exist yet, because it may exist by the time the
-        // transaction is applied.
-        var visits = KeyVisits(request);
-        if (error != StoreError.None || request.CountOnly || visits > CommandCost.MaxKeyVisits)
-            return new(0, 0, visits);
-        var cost = Estimate(
-            new(request.Key.Span, request.RangeEnd.Span),
-            request.Revision <= 0 ? reader.Current : request.Revision,
-            request.Limit > 0 ? request.Limit : long.MaxValue,
-            isSortedOrFiltered: !RangeReader.IsPlain(request),
-            request.KeysOnly
-        );
-        return new(cost, 0, visits);
-    }
-
-    long Estimate(
-        KeyRange range,
-        long revision,
-        long limit = long.MaxValue,
-        bool isSortedOrFiltered = false,
-        bool keysOnly = false
+    /// <summary>Returns the cost of a put, deletion or transaction. Any other request has none.</summary>
+    public static CommandCost Estimate(
+        RangeReader reader,
+        IMessage? request,
+        long maxCost,
+        long maxVisits = CommandCost.MaxKeyVisits,
+        LeaseTable? leases = null
     )
     {
-        var rows = new RowCostVisitor(reader, revision, limit, isSortedOrFiltered, keysOnly, maxCost);
-        IndexReader.Walk(reader.Root, range, revision, descending: false, ref rows);
-        return rows.Cost;
+        var estimator = new CostEstimator(reader, maxCost, maxVisits, leases);
+        switch (request)
+        {
+            case TxnRequest txn:
+                estimator.weights = RequestValidation.IsReadOnly(txn) ? VisitWeights.Read : VisitWeights.Write;
+                estimator.Add(txn);
+                break;
+            case DeleteRangeRequest delete:
+                estimator.Add(delete);
+                break;
+            case PutRequest put:
+                estimator.Add(put);
+                // A put is never too long, because it copies at most one value, which an earlier request wrote.
+                estimator.visits = Math.Min(estimator.visits, CommandCost.MaxKeyVisits);
+                break;
+        }
+        return estimator.Cost;
     }
 
-    /// <summary>Sums the response cost of the rows in a range.</summary>
-    /// <param name="isSortedOrFiltered">
-    /// Whether the range is sorted or filtered. In that case, any row can end up in the response, so the estimate
-    /// assumes that every returned row has the largest row size.
-    /// </param>
-    struct RowCostVisitor(
-        RangeReader reader,
-        long revision,
-        long limit,
-        bool isSortedOrFiltered,
-        bool keysOnly,
-        long maxCost
-    ) : IEntryVisitor
+    /// <summary>
+    /// Only one branch runs, so the larger one determines the memory. The visits of both count, because estimating a
+    /// branch can take as long as running it.
+    /// </summary>
+    void Add(TxnRequest request)
     {
-        long count;
-        long sum;
-        long largest;
+        for (var i = 0; i < request.Compare.Count && !IsExceeded; i++)
+            Add(request.Compare[i]);
+        var before = Cost;
+        var writtenBefore = written;
+        Add(request.Success);
+        var success = Cost;
+        var writtenOnSuccess = written;
+        written = writtenBefore;
+        responseCost = before.ResponseCost;
+        deletions = before.Deletions;
+        Add(request.Failure);
+        responseCost = Math.Max(responseCost, success.ResponseCost);
+        deletions = Math.Max(deletions, success.Deletions);
+        for (var each = writtenOnSuccess; each != writtenBefore; each = each.Previous)
+            written = new Written(each!.Put, written);
+    }
 
-        public readonly long Cost =>
-            count <= limit ? sum
-            : largest > maxCost / limit ? Math.Min(sum, maxCost + 1)
-            : Math.Min(sum, limit * largest);
+    void Add(RepeatedField<RequestOp> operations)
+    {
+        for (var i = 0; i < operations.Count && !IsExceeded; i++)
+        {
+            // Each operation is checked for an overlap with the preceding range deletions.
+            visits += rangeDeletions;
+            if (operations[i].RequestRange is { } range)
+                Add(range);
+            else if (operations[i].RequestPut is { } put)
+            {
+                Add(put);
+                written = new Written(put, written);
+            }
+            else if (operations[i].RequestDeleteRange is { } delete)
+                Add(delete);
+            else if (operations[i].RequestTxn is { } nested)
+                Add(nested);
+        }
+    }
+
+    void Add(Compare compare)
+    {
+        var range = new KeyRange(compare.Key.Span, compare.RangeEnd.Span);
+        visits += range.IsSingle ? 0 : CountLive(range) * weights.Key;
+        if (compare.Target == Compare.Types.CompareTarget.Value)
+            Measure(range, new RowSelection(reader.Current, Limit: 0) { ScansAll = true, ValuePasses = 1 });
+    }
+
+    void Add(PutRequest request)
+    {
+        puts++;
+        putBytes += request.Value.Length;
+        if (request.Lease != 0 && leases?.Find(new LeaseId(request.Lease)) is { } lease)
+            leaseKeys = Math.Max(leaseKeys, lease.KeyCount + 1);
+        // Such a put is checked against all preceding deletions, which must not have deleted its key.
+        if (request.IgnoreValue || request.IgnoreLease)
+            visits += singleDeletions;
+        if (!request.PrevKv && !request.IgnoreValue)
+            return;
+        var previous = Measure(new KeyRange(request.Key.Span, []), new RowSelection(reader.Current));
+        AddResponse(previous);
+        if (request.IgnoreValue)
+            visits += previous.ValueBytes / VisitWeights.CopiedBytes;
+    }
+
+    /// <summary>The keys of a range take no time here, because a large deletion is applied in slices.</summary>
+    void Add(DeleteRangeRequest request)
+    {
+        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
+        deletions += range.IsSingle ? 1 : CountLive(range);
+        var previous = request.PrevKv ? Measure(range, new RowSelection(reader.Current)) : default;
+        if (request.PrevKv)
+            AddWrittenRows(range);
+        if (range.IsSingle)
+        {
+            singleDeletions++;
+            AddResponse(previous);
+            return;
+        }
+        rangeDeletions++;
+        responseCost += previous.ResponseCost;
+        visits += puts + previous.Count * weights.Key;
+    }
+
+    void Add(RangeRequest request)
+    {
+        // A future revision counts, because it may exist by the time the request runs.
+        if (reader.Check(request) == StoreError.Compacted)
+            return;
+        var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
+        if (!range.IsSingle)
+            AddScan(request, range);
+        if (request.CountOnly)
+            return;
+        AddResponse(Measure(range, RowSelection.Of(request, reader.Current)));
+        AddWrittenRows(range);
+    }
+
+    /// <summary>Adds the amount by which the preceding puts enlarge a response.</summary>
+    void AddWrittenRows(KeyRange range)
+    {
+        for (var each = written; each is not null && !IsExceeded; each = each.Previous)
+        {
+            var put = each.Put;
+            visits++;
+            if (!range.Contains(put.Key.Span))
+                continue;
+            var cost = ResponseCost.ForRow(put.Key.Length + put.Value.Length);
+            if (IndexReader.Find(reader.Root, put.Key.Span) is { Tombstone: false } old)
+                cost = Math.Max(0, cost - ResponseCost.ForRow(old.KeyBytes + old.Change.ValueBytes));
+            responseCost += cost;
+            visits += weights.Row + cost / weights.ReturnedBytes;
+        }
+    }
+
+    void AddScan(RangeRequest request, KeyRange range)
+    {
+        var keys = request.CountOnly ? 0 : puts + CountLive(range);
+        if (request.Limit > 0 && RangeReader.IsPlain(request))
+            keys = Math.Min(request.Limit, keys);
+        visits += request.Revision > 0 ? HistoricalVisits(range, request.Revision, keys) : keys * weights.Key;
+        if (RequestValidation.RequiresFullScan(request))
+            visits += keys * weights.SortedKey;
+        if (request.SortTarget == SortTarget.Value)
+            visits += RowSelection.SortPasses * putBytes / weights.ExaminedBytes;
+    }
+
+    /// <summary>
+    /// The index has key counts only for the current revision, so even a count or a request with a limit scans what has
+    /// changed since. A read can use this member's number of entries, but a write needs the same result everywhere.
+    /// </summary>
+    readonly long HistoricalVisits(KeyRange range, long revision, long keys)
+    {
+        if (ReferenceEquals(weights, VisitWeights.Read))
+            return IndexReader.CountEntries(reader.Root, range);
+        var changed = new ChangedKeys(revision, maxVisits - visits);
+        IndexReader.WalkChanged(reader.Root, range, revision, ref changed);
+        return keys * weights.Key + changed.Visits + (puts + deletions) * VisitWeights.ChangedKey;
+    }
+
+    RowMeter Measure(KeyRange range, RowSelection selection)
+    {
+        var rows = new RowMeter(reader, selection, weights, maxCost - responseCost, maxVisits - visits);
+        if (!IsExceeded)
+            IndexReader.Walk(reader.Root, range, selection.Revision, descending: false, ref rows);
+        visits += rows.Visits;
+        return rows;
+    }
+
+    void AddResponse(in RowMeter rows)
+    {
+        responseCost += rows.ResponseCost;
+        visits += rows.Count * weights.Row + rows.ResponseCost / weights.ReturnedBytes;
+    }
+
+    readonly long CountLive(KeyRange range) => IndexReader.Count(reader.Root, range, reader.Current);
+
+    /// <summary>A list of the puts that may precede an operation, newest first.</summary>
+    sealed class Written(PutRequest put, Written? previous)
+    {
+        public PutRequest Put => put;
+
+        public Written? Previous => previous;
+    }
+
+    struct ChangedKeys(long revision, long maxVisits) : IEntryVisitor
+    {
+        public long Visits { get; private set; }
 
         public bool Visit(in KeyEntry entry)
         {
-            if (!isSortedOrFiltered && count == limit)
-                return false;
-            if (!entry.TryAt(revision, out var id))
-                return true;
-            // A row that a concurrent compaction has deleted counts as empty, because it will not be in the response.
-            var bytes = reader.EncodedSize(entry, id, keysOnly) ?? 0;
-            var cost = ResponseCost.ForRow(bytes);
-            (count, sum, largest) = (count + 1, sum + cost, Math.Max(largest, cost));
-            return Cost <= maxCost;
+            if (entry.Main > revision)
+                Visits += VisitWeights.ChangedKey;
+            return Visits <= maxVisits;
         }
     }
 }

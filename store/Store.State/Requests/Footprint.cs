@@ -24,8 +24,8 @@ sealed class Footprint
 
     public static Footprint None => new();
 
-    /// <inheritdoc cref="NeedsCompleteState"/>
-    public static Footprint CompleteState => new() { NeedsCompleteState = true };
+    /// <summary>The footprint of a command that waits for any sliced command, whatever its keys are.</summary>
+    public static Footprint CompleteState => new() { Barrier = RevisionMap.Uniform(long.MaxValue) };
 
     public IReadOnlyList<KeyOrRange> Writes => writes;
 
@@ -43,10 +43,10 @@ sealed class Footprint
     public bool IsConditional { get; private set; }
 
     /// <summary>
-    /// Whether the command must wait for any sliced command, whatever its keys are. For example, a compaction must not
-    /// pass an incomplete revision, a new tenant could not measure its usage, and only one sliced command runs at once.
+    /// For each key, the revision up to which no sliced command may still need its history. For example, a compaction
+    /// must not pass an incomplete revision, but only in the keyspace that it compacts.
     /// </summary>
-    public bool NeedsCompleteState { get; private set; }
+    public RevisionMap? Barrier { get; init; }
 
     public static Footprint Of(PutRequest put) => new Footprint().Add(put);
 
@@ -54,22 +54,18 @@ sealed class Footprint
 
     public static Footprint Of(TxnRequest txn) => new Footprint().Add(txn);
 
-    /// <inheritdoc cref="ConditionalWrites"/>
-    public static Footprint ConditionalWrite(ByteString key, ByteString rangeEnd) =>
-        ConditionalWrites([new KeyOrRange(key, rangeEnd)]);
+    /// <summary>
+    /// Returns the footprint of a command that waits for any sliced command on the given keys. For example, a new
+    /// tenant could not measure its usage.
+    /// </summary>
+    public static Footprint CompleteKeys(KeySpan? keys) =>
+        keys is { } span ? new() { Barrier = RevisionMap.Of([(span, long.MaxValue)], RevisionMap.Never) } : None;
 
-    /// <summary>Returns the footprint of a command that reads the complete state to decide what it writes.</summary>
-    public static Footprint ConditionalWrites(IEnumerable<KeyOrRange> keys)
+    /// <summary>Adds keys whose new values depend on the state, and returns this footprint.</summary>
+    public Footprint WithConditionalWrites(IEnumerable<KeyOrRange> keys)
     {
-        var footprint = new Footprint { NeedsCompleteState = true, IsConditional = true };
-        footprint.writes.AddRange(keys);
-        return footprint;
-    }
-
-    /// <summary>Sets <see cref="NeedsCompleteState"/> and returns this footprint.</summary>
-    public Footprint NeedingCompleteState(bool isNeeded)
-    {
-        NeedsCompleteState = isNeeded;
+        IsConditional = true;
+        writes.AddRange(keys);
         return this;
     }
 

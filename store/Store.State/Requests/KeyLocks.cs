@@ -12,12 +12,20 @@ namespace Store.State.Requests;
 sealed class KeyLocks(SlicedCommand sliced)
 {
     /// <summary>
-    /// The locked spans. A restore that is being planned also locks the keys that it has already planned.
+    /// The locked spans, which are disjoint and in key order. A restore that is being planned also locks the keys
+    /// that it has already planned.
     /// </summary>
     readonly KeySpan[] spans =
         sliced.Revision == 0
             ? [KeySpan.Of(sliced.Key, sliced.RangeEnd)]
-            : [.. sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd))];
+            :
+            [
+                .. sliced
+                    .Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd))
+                    .OrderBy(span => span.From, KeySpan.KeyOrder),
+            ];
+    readonly KeySpan allKeys = KeySpan.Of(sliced.Key, sliced.RangeEnd);
+    readonly long oldestNeededRevision = sliced.Command.Restore?.ToRevision ?? sliced.Revision - 1;
     readonly long revision = sliced.Revision;
     readonly long revokedLease = sliced.Command.LeaseRevoke?.ID ?? 0;
     readonly bool isDeletion = sliced.Command is { Restore: null, Replication: null };
@@ -32,7 +40,7 @@ sealed class KeyLocks(SlicedCommand sliced)
 
     /// <summary>Returns whether a command must wait.</summary>
     public bool Blocks(IndexNode index, LeaseTable leases, Footprint command) =>
-        command.NeedsCompleteState
+        command.Barrier?.HighestIn(allKeys) > oldestNeededRevision
         || BlocksKeys(index, command)
         || (revokedLease != 0 ? command.GrantedLease == revokedLease : HasLockedKey(leases, command.RevokedLease));
 
@@ -42,12 +50,15 @@ sealed class KeyLocks(SlicedCommand sliced)
         || request.Reads.Any(read => Blocks(index, read))
         || request.Writes.Any(write => Blocks(index, write.Range));
 
-    bool Blocks(IndexNode index, KeyRange range)
+    bool Blocks(IndexNode index, KeyRange range) =>
+        FirstEndingAfter(range.From) is { } span
+        && span.Overlaps(range)
+        && (!range.IsSingle || !isDeletion || WillDelete(IndexReader.Find(index, range.From)));
+
+    KeySpan? FirstEndingAfter(ReadOnlySpan<byte> key)
     {
-        foreach (var span in spans)
-            if (span.Overlaps(range))
-                return !range.IsSingle || !isDeletion || WillDelete(IndexReader.Find(index, range.From));
-        return false;
+        var first = ~spans.AsSpan().BinarySearch(new SpanEndComparable(key));
+        return first < spans.Length ? spans[first] : null;
     }
 
     bool HasLockedKey(LeaseTable leases, long id) =>
@@ -59,4 +70,12 @@ sealed class KeyLocks(SlicedCommand sliced)
         entry is { Tombstone: false } live
         && live.Main < revision
         && (revokedLease == 0 || live.Change.Lease == revokedLease);
+
+    /// <summary>Sorts after the spans that end at or before the key, and before all others.</summary>
+    readonly ref struct SpanEndComparable(ReadOnlySpan<byte> key) : IComparable<KeySpan>
+    {
+        readonly ReadOnlySpan<byte> key = key;
+
+        public int CompareTo(KeySpan other) => other.To is { } end && key.SequenceCompareTo(end.Span) >= 0 ? 1 : -1;
+    }
 }

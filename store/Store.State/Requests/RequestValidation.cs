@@ -1,4 +1,5 @@
 using System.Text;
+using Google.Protobuf.Collections;
 using Store.Protocol.Etcdserverpb;
 using Store.State.Mvcc;
 using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
@@ -29,6 +30,9 @@ public static class RequestValidation
     /// </summary>
     public static bool RequiresFullScan(RangeRequest request) =>
         !request.CountOnly && (request.SortTarget != SortTarget.Key || RangeReader.HasFilters(request));
+
+    /// <summary>Returns whether the range's rows, if it has any, can be sent as they are found in the index.</summary>
+    public static bool IsInKeyOrder(RangeRequest request) => request.CountOnly || RangeReader.IsPlain(request);
 
     /// <summary>
     /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.
@@ -90,10 +94,15 @@ public static class RequestValidation
     /// Returns whether the transaction only reads, in every branch and at every depth. Such a transaction is served
     /// without a log entry, and its permissions are checked as those of a read.
     /// </summary>
-    public static bool IsReadOnly(TxnRequest request) => request.Success.All(IsRead) && request.Failure.All(IsRead);
+    public static bool IsReadOnly(TxnRequest request) => AreReads(request.Success) && AreReads(request.Failure);
 
-    static bool IsRead(RequestOp operation) =>
-        operation.RequestTxn is { } nested ? IsReadOnly(nested) : IsRange(operation);
+    static bool AreReads(RepeatedField<RequestOp> operations)
+    {
+        for (var i = 0; i < operations.Count; i++)
+            if (operations[i].RequestTxn is { } nested ? !IsReadOnly(nested) : !IsRange(operations[i]))
+                return false;
+        return true;
+    }
 
     /// <summary>
     /// Returns whether the transaction contains only serializable ranges and can be served without contacting the

@@ -64,9 +64,10 @@ static class TxnReader
     public static bool TryRead(RangeReader reader, TxnRequest request, long maxCost, out TxnResult? result)
     {
         result = null;
-        if (CostEstimator.IsTooLong(reader, request))
+        var cost = CostEstimator.Estimate(reader, request, maxCost);
+        if (cost.Check(maxCost, maxDeletedKeys: 0) is not StoreError.None and var excess)
         {
-            result = new(StoreError.TransactionTooLong, null);
+            result = new(excess, null);
             return true;
         }
         if (TxnPlan.Create(reader, request) is not { } plan)

@@ -15,8 +15,14 @@ sealed class TxnPlan
 
     TxnPlan() { }
 
-    /// <summary>Whether the selected branches contain a put or a delete.</summary>
-    public bool Writes { get; private set; }
+    /// <summary>The puts of the selected branches. Like the other lists, it is in the order of execution.</summary>
+    public List<PutRequest> Puts { get; } = [];
+
+    public List<DeleteRangeRequest> Deletions { get; } = [];
+
+    public List<RangeRequest> Reads { get; } = [];
+
+    public bool Writes => Puts.Count + Deletions.Count > 0;
 
     /// <summary>
     /// Evaluates the comparisons and creates a plan. Returns <c>null</c> if a concurrent compaction deleted a row that
@@ -50,24 +56,9 @@ sealed class TxnPlan
                 deletions.Add(delete);
             return operation.RequestPut is { } put ? CheckPut(reader, leases!, put, deletions) : StoreError.None;
         });
-        return error != StoreError.None
-            ? error
-            : CheckEach(request, operation =>
-                operation.RequestRange is { } range ? CheckRange(reader, range) : StoreError.None
-            );
-    }
-
-    /// <summary>Returns the puts of the selected branches.</summary>
-    public List<PutRequest> Puts(TxnRequest request)
-    {
-        List<PutRequest> puts = [];
-        CheckEach(request, operation =>
-        {
-            if (operation.RequestPut is { } put)
-                puts.Add(put);
-            return StoreError.None;
-        });
-        return puts;
+        for (var i = 0; i < Reads.Count && error == StoreError.None; i++)
+            error = CheckRange(reader, Reads[i]);
+        return error;
     }
 
     bool Choose(RangeReader reader, TxnRequest request)
@@ -84,10 +75,12 @@ sealed class TxnPlan
         {
             if (operation.RequestTxn is { } nested && !Choose(reader, nested))
                 return false;
-            Writes |=
-                operation.RequestCase
-                    is RequestOp.RequestOneofCase.RequestPut
-                        or RequestOp.RequestOneofCase.RequestDeleteRange;
+            if (operation.RequestPut is { } put)
+                Puts.Add(put);
+            else if (operation.RequestDeleteRange is { } delete)
+                Deletions.Add(delete);
+            else if (operation.RequestRange is { } range)
+                Reads.Add(range);
         }
         return true;
     }

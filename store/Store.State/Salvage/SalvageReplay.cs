@@ -26,8 +26,11 @@ sealed class SalvageReplay(StateMachine state)
     /// </param>
     public void Apply(Entry entry, bool isRepeated)
     {
-        if (isRepeated)
+        if (isRepeated && !IsExact)
             entry = entry with { Data = default };
+        // The entry that used a ticket may be lost, and the ticket would then hold back all large commands.
+        if (!IsExact && !State.IsSlicing)
+            State.FinishSlices();
         // Renumber the entry, because the state machine requires consecutive indexes.
         Entry[] renumbered = [entry with { Index = State.Applied.Next }];
         var before = State.View;

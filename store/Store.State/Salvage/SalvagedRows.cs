@@ -102,6 +102,7 @@ sealed class SalvagedRows(IKeyValueEngine engine)
         key.StartsWith(MetaKeys.Disks)
         || key.StartsWith(MetaKeys.Usages)
         || key.SequenceEqual(MetaKeys.SlicedCommand)
+        || key.StartsWith(MetaKeys.SliceTickets)
         || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
     /// <summary>Marks all history as compacted, so that no command reads history that may be incomplete.</summary>

@@ -8,8 +8,8 @@ using Store.State.Writes;
 namespace Store.State.Slicing;
 
 /// <summary>
-/// Runs the operations of a command whose deletions are left to slices. Each deletion only counts its keys, in O(log n)
-/// time, and reserves their sub revisions. The resulting rows and responses are the same as without slices.
+/// Runs the operations of a command whose range deletions are left to slices. Each one only counts its keys, in O(log
+/// n) time, and reserves their sub revisions. The resulting rows and responses are the same as without slices.
 /// </summary>
 /// <param name="puts">
 /// The puts of the transaction. etcd's validation lets a put overlap a deletion that has no upper bound. Such a key is
@@ -17,7 +17,13 @@ namespace Store.State.Slicing;
 /// </param>
 sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerable<PutRequest> puts) : ITxnOperations
 {
-    readonly KeySpan[] putKeys = [.. puts.Select(put => KeySpan.Of(put.Key, ByteString.Empty)).Distinct()];
+    /// <summary>The key visits for splitting a deletion around an overlapping write.</summary>
+    const long SplitVisits = 100;
+
+    /// <summary>The key visits for hiding a deferred range from a read, which copies two leaves of the index.</summary>
+    const long HideVisits = 4_000;
+
+    readonly HashSet<KeySpan> putKeys = [.. puts.Select(put => KeySpan.Of(put.Key, ByteString.Empty))];
     readonly List<KeySpan> deferred = [];
 
     /// <summary>
@@ -31,33 +37,38 @@ sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerab
     /// <summary>For each of the <see cref="Ranges"/>, the receiver of its previous values, if requested.</summary>
     public List<DeleteRangeResponse?> Receivers { get; } = [];
 
-    /// <summary>
-    /// Returns an upper bound on the number of keys that the range deletions of a transaction delete.
-    /// </summary>
-    public static long Count(RangeReader reader, TxnRequest txn) =>
-        txn
-            .Success.Concat(txn.Failure)
-            .Sum(operation =>
-                operation.RequestTxn is { } nested ? Count(reader, nested)
-                : operation.RequestDeleteRange is { } delete ? Count(reader, delete)
-                : 0
+    /// <summary>Returns the additional <see cref="CommandCost.KeyVisits"/> of operations that overlap.</summary>
+    public static long KeyVisitsOf(TxnPlan plan)
+    {
+        var ranges = plan.Deletions.Where(delete => !delete.RangeEnd.IsEmpty);
+        var deleted = ranges.Select(delete => KeySpan.Of(delete.Key, delete.RangeEnd)).ToList();
+        var writes = deleted.Concat(plan.Puts.Select(put => KeySpan.Of(put.Key, ByteString.Empty))).ToList();
+        var reads = plan.Reads.Select(read => KeySpan.Of(read.Key, read.RangeEnd));
+        var overlapping = deleted
+            .Select(keys => (Keys: keys, Weight: SplitVisits))
+            .Concat(
+                reads.Where(keys => deleted.Exists(keys.Overlaps)).Select(keys => (Keys: keys, Weight: HideVisits))
             );
-
-    public static long Count(RangeReader reader, DeleteRangeRequest delete) =>
-        delete.RangeEnd.IsEmpty
-            ? 0
-            : IndexReader.Count(reader.Root, new(delete.Key.Span, delete.RangeEnd.Span), reader.Current);
+        var visits = (long)plan.Deletions.Count * plan.Puts.Count;
+        foreach (var (keys, weight) in overlapping.TakeWhile(_ => visits <= CommandCost.MaxKeyVisits))
+            visits += writes.Count + weight * writes.Count(keys.Overlaps);
+        return visits;
+    }
 
     public PutResponse Put(PutRequest request) => writer.Put(request);
 
     public RangeResponse Range(RangeRequest request) =>
-        writer.Range(request, request.Revision > 0 ? store.Reader : WithoutDeferredKeys(store.Reader));
+        writer.Range(request, request.Revision > 0 ? store.Reader : WithoutDeferredKeys(request));
 
     public DeleteRangeResponse DeleteRange(DeleteRangeRequest request)
     {
+        var keys = KeySpan.Of(request.Key, request.RangeEnd);
+        if (request.RangeEnd.IsEmpty && !deferred.Exists(keys.Overlaps))
+            return writer.DeleteRange(request);
         var response = new DeleteRangeResponse();
-        KeySpan? rest = KeySpan.Of(request.Key, request.RangeEnd);
-        foreach (var hole in putKeys.Concat(deferred).OrderBy(span => span.From, KeySpan.KeyOrder).ToList())
+        KeySpan? rest = keys;
+        var holes = putKeys.Concat(deferred).Where(keys.Overlaps);
+        foreach (var hole in holes.OrderBy(span => span.From, KeySpan.KeyOrder).ToList())
         {
             if (rest is not { } span || !span.Overlaps(hole.Range))
                 continue;
@@ -109,9 +120,11 @@ sealed class DeferredDeletions(MvccStore store, KeyValueWriter writer, IEnumerab
         parts.Add((whole, part));
     }
 
-    RangeReader WithoutDeferredKeys(RangeReader reader) =>
-        reader with
+    RangeReader WithoutDeferredKeys(RangeRequest request) =>
+        store.Reader with
         {
-            Root = deferred.Aggregate(reader.Root, (root, span) => IndexReader.Without(root, span.Range)),
+            Root = deferred
+                .Where(KeySpan.Of(request.Key, request.RangeEnd).Overlaps)
+                .Aggregate(store.Reader.Root, (root, span) => IndexReader.Without(root, span.Range)),
         };
 }

@@ -32,13 +32,7 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
     {
         var command = sliced.Command;
         var restore = sliced.Command.Restore;
-        var mayReadRetained =
-            Authorization.Check(
-                auth.View,
-                new(command.Username, command.AuthRevision),
-                RequiredAccess.ReadCompacted,
-                _ => null
-            ) == StoreError.None;
+        var mayReadRetained = Authorize(command, RequiredAccess.ReadCompacted) == StoreError.None;
         var oldest = (mayReadRetained ? store.Floors : store.Points).HighestIn(restore.Key.Span, restore.RangeEnd.Span);
         var error = RestoreRules.Check(new(store.Revision), new(oldest), restore);
         if (error != StoreError.None)
@@ -86,6 +80,11 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
         var command = sliced.Command;
         var plan = NextSlice(sliced, sliced.Totals, out keys);
         sliced.Cost += plan.Cost;
+        sliced.ResidentBytes += keys.Where(key => key.Kind == ChangeKind.Created)
+            .Sum(key => ResidentCost.ForLiveKey(key.Key.Entry.KeyBytes, lease: 0));
+        // Users and roles can change between the slices.
+        if (Authorize(command, RequiredAccess.For(command.Restore)) is not StoreError.None and var denial)
+            return denial;
         if (auth.View.Enabled && !MayRestore(command.Username, keys))
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
@@ -93,10 +92,13 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
         if (sliced.Remaining.Count > 0)
             return StoreError.None;
         var error = auth.View.TenantOf(command.Username) is { } tenant
-            ? tenantQuota.Admit(tenant, sliced.Cost, addsKeys: sliced.Totals.Recreated > 0)
+            ? tenantQuota.Admit(command, tenant, new(sliced.Cost, sliced.ResidentBytes, sliced.Totals.Recreated > 0))
             : StoreError.None;
         return error == StoreError.None ? quota.Admit(sliced.Cost, command.QuotaBytes) : error;
     }
+
+    StoreError Authorize(Command command, RequiredAccess required) =>
+        Authorization.Check(auth.View, new Credentials(command.Username, auth.View.Revision), required, _ => null);
 
     bool MayRestore(string username, List<RestoredKey> keys) =>
         auth.View.Users.TryGetValue(username, out var user)
@@ -124,7 +126,7 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
         while (plan.Next(limit == 0 ? int.MaxValue : (int)Math.Min(limit, PageKeys)) is { } page)
         {
             keys.AddRange(page);
-            if (plan.Examined.Keys * DeletionsPerKey >= limit || plan.ReadBytes >= SliceRunner.MaxSliceBytes)
+            if (plan.Examined.Keys * DeletionsPerKey >= limit || plan.ReadBytes >= SliceBudget.MaxBytes)
                 break;
         }
         if (plan.NextKey is { } next)

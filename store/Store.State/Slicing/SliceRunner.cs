@@ -3,7 +3,6 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State.Engine;
-using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
 using Store.State.Requests;
@@ -31,13 +30,14 @@ sealed class SliceRunner(
     ResponseMemoryLimit responseLimit
 )
 {
-    /// <summary>The number of bytes of keys and values after which a slice ends.</summary>
-    public const long MaxSliceBytes = 2 << 20;
+    readonly SlicedCommandRows rows = new(batch);
 
     SlicedCommand? running;
 
     /// <summary>The response under construction. It is lost in a restart, together with the waiting request.</summary>
     PendingResponse? pending;
+
+    public SliceQueue Queue { get; } = new(batch);
 
     public KeyLocks? Locks { get; private set; }
 
@@ -51,38 +51,43 @@ sealed class SliceRunner(
     /// </summary>
     public void Restore(IKeyValueEngine engine)
     {
-        if (engine.Get(Table.Meta, MetaKeys.SlicedCommand) is not { } row)
+        Queue.Restore(engine);
+        running = SlicedCommandRows.Load(engine);
+        if (running is null)
             return;
-        running = SlicedCommand.Parser.ParseFrom(row);
         Locks = new(running);
         if (running.Command.LeaseRevoke is { } revoke)
             leases.Revoking = new LeaseInfo(new LeaseId(revoke.ID), 0, 0);
     }
 
-    /// <summary>Makes the current log entry apply the next slice, if a command is running.</summary>
-    public void RequestNext() => IsDue = IsRunning;
-
-    public StoreError StartDeletion(Command command, Tenant? tenant, out IMessage? response)
+    /// <summary>Makes the current log entry apply the next slice, or discard the tickets if there is none.</summary>
+    public void RequestNext()
     {
-        var sliced = Create(command);
-        DeferredDeletions? deletions = null;
-        if (command.DeleteRange is { } delete)
-            response = (deletions = new(store, writer, [])).DeleteRange(delete);
-        else if (
-            writer.Txn(command.Txn, tenant, out response, puts => deletions = new(store, writer, puts))
-            is not StoreError.None
-                and var error
-        )
-            return error;
-        sliced.Remaining.AddRange(deletions!.Ranges);
-        if (sliced.Remaining.Count > 0)
-            Start(sliced, new(response!, deletions));
-        else
-            deletions.CompleteResponses();
-        return StoreError.None;
+        IsDue = IsRunning;
+        if (!IsRunning)
+            Queue.Clear();
     }
 
-    public StoreError StartRevocation(Command command, out IMessage? response)
+    /// <summary>Returns whether it is the turn of a large command.</summary>
+    public bool CanStart(Command command) => !IsRunning && Queue.IsNext(SliceQueue.TicketOf(command));
+
+    /// <summary>Starts a deletion or a transaction, and returns the response that the last slice completes.</summary>
+    /// <param name="puts">The puts that the transaction executes.</param>
+    /// <param name="run">Runs the command's operations.</param>
+    public IMessage StartDeletion(Command command, IEnumerable<PutRequest> puts, Func<ITxnOperations, IMessage> run)
+    {
+        var sliced = Create(command);
+        var deletions = new DeferredDeletions(store, writer, puts);
+        var response = run(deletions);
+        sliced.Remaining.AddRange(deletions.Ranges);
+        if (sliced.Remaining.Count > 0)
+            Start(sliced, new(response, deletions));
+        else
+            deletions.CompleteResponses();
+        return response;
+    }
+
+    public IMessage StartRevocation(Command command)
     {
         var sliced = Create(command);
         var lease = leases.Revoking = leases.Find(new(command.LeaseRevoke.ID))!;
@@ -96,9 +101,9 @@ sealed class SliceRunner(
                 NextSub = store.Reserve(lease.KeyCount),
             }
         );
-        response = new LeaseRevokeResponse { Header = Responses.Header(sliced.Revision) };
+        var response = new LeaseRevokeResponse { Header = Responses.Header(sliced.Revision) };
         Start(sliced, new(response, null));
-        return StoreError.None;
+        return response;
     }
 
     /// <summary>Applies a restore at once if its plan fits into one slice, and otherwise starts planning it.</summary>
@@ -152,7 +157,7 @@ sealed class SliceRunner(
             return Finish(sliced, error);
         pending?.Limit = responseLimit.Suspend();
         Locks = new(sliced);
-        batch.Put(Table.Meta, MetaKeys.SlicedCommand, sliced.ToByteArray());
+        rows.SaveProgress(sliced);
         return new(sliced.Command, IsLast: false, StoreError.None, null);
     }
 
@@ -176,6 +181,7 @@ sealed class SliceRunner(
             : sliced.Remaining.Select(range => KeySpan.Of(range.Key, range.RangeEnd)).Aggregate(KeySpan.Enclosing);
         sliced.Key = keys.From;
         sliced.RangeEnd = keys.RangeEnd;
+        rows.Add(sliced);
         running = sliced;
         pending = response;
         IsDue = true;
@@ -192,33 +198,35 @@ sealed class SliceRunner(
         pending = null;
         Locks = null;
         leases.Revoking = null;
-        batch.Delete(Table.Meta, MetaKeys.SlicedCommand);
+        rows.Remove();
         return new(sliced.Command, IsLast: true, error, response);
     }
 
-    /// <summary>Deletes the next keys of the first remaining range.</summary>
     void Delete(SlicedCommand sliced)
+    {
+        var budget = new SliceBudget(sliced.Command.SliceKeys);
+        while (sliced.Remaining.Count > 0 && TryDeleteFirstRange(sliced, ref budget))
+            sliced.Remaining.RemoveAt(0);
+    }
+
+    /// <summary>Deletes the keys of the first remaining range. Returns <c>false</c> if the slice ends in it.</summary>
+    bool TryDeleteFirstRange(SlicedCommand sliced, ref SliceBudget budget)
     {
         var range = sliced.Remaining[0];
         var receiver = pending?.Deletions?.Receivers[^sliced.Remaining.Count];
-        var maxKeys = (int)Math.Min(sliced.Command.SliceKeys, ushort.MaxValue);
-        var deleted = 0;
-        var bytes = 0L;
         store.BeginSlice(new RowId(new Revision(sliced.Revision), range.NextSub), sliced.SupersededBytes);
-        foreach (var entry in NextKeys(range, sliced.Revision, maxKeys + 1))
+        foreach (var entry in NextKeys(range, sliced.Revision, budget.RemainingKeys + 1))
         {
-            if (deleted == maxKeys || bytes >= MaxSliceBytes)
+            if (!budget.TryAdd(entry))
             {
-                (range.Key, range.NextSub) = (UnsafeByteOperations.UnsafeWrap(entry.Key), store.EndSlice());
-                return;
+                range.Key = UnsafeByteOperations.UnsafeWrap(entry.Key);
+                range.NextSub = store.EndSlice();
+                return false;
             }
             writer.Delete(entry, receiver);
-            // Values count even if they are not read, because all members must end the slice at the same key.
-            deleted = deleted + 1;
-            bytes = bytes + entry.KeyBytes + entry.Change.ValueBytes / 4;
         }
         store.EndSlice();
-        sliced.Remaining.RemoveAt(0);
+        return true;
     }
 
     /// <summary>

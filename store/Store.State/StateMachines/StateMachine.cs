@@ -33,12 +33,16 @@ public sealed class StateMachine
     /// </summary>
     const long BytesPerChange = 4 << 10;
 
+    /// <summary>The number of key visits that take as long as one change.</summary>
+    const long VisitsPerChange = 100;
+
     readonly IKeyValueEngine engine;
     readonly StateOptions options;
     readonly AppliedBatch batch = new();
     readonly ResponseMemoryLimit responses;
     readonly ProposalSettings settings;
     readonly HashHistory hashHistory = new();
+    volatile Entry? applying;
 
     // The remaining fields are replaced when a standby discards its data.
     volatile ViewSources published;
@@ -51,7 +55,14 @@ public sealed class StateMachine
         this.engine = engine;
         this.options = options;
         responses = new ResponseMemoryLimit(options.MaxResponseBytes);
-        settings = new ProposalSettings(options.SliceKeys, options.MinLeaseTtlSeconds, LeaseId.None, RetainsHistory);
+        settings = new ProposalSettings(
+            options.SliceKeys,
+            options.MaxResponseBytes,
+            options.MaxDeletedKeys,
+            options.MinLeaseTtlSeconds,
+            LeaseId.None,
+            RetainsHistory
+        );
         Load(CreateSources());
     }
 
@@ -68,6 +79,11 @@ public sealed class StateMachine
     public LogIndex Applied { get; private set; }
 
     public Term AppliedTerm { get; private set; }
+
+    /// <summary>
+    /// The entry that is being applied, or whose command has thrown an exception. It can be read from any thread.
+    /// </summary>
+    public Entry? Applying => applying;
 
     /// <summary>The Raft membership configuration as of <see cref="Applied"/>. It is empty in a new state.</summary>
     public MembershipConfig Config => state.Cluster.Config;
@@ -132,28 +148,23 @@ public sealed class StateMachine
     /// </param>
     internal bool WouldExceedMemoryLimit(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
-        var free = options.MaxResidentBytes + tolerance - View.ResidentBytes;
-        var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(options.MaxResidentBytes);
-        // A tenant may not use more memory than remains free, so no tenant can fill the state for the others.
-        var used = View.ResidentBytes - View.HistoryBytes - tolerance;
-        var tenantLimit = StatePressure.MaxEntriesBytes(options.MaxResidentBytes) - used;
-        var limitsTenants = used > tenantLimit && !state.Auth.View.Tenants.All.IsEmpty;
+        var limit = options.MaxResidentBytes;
+        var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(limit);
+        var limitsTenants = View.Auth.Tenants.IsInUse && StatePressure.IsHistoryScarce(View, limit);
         if ((hasCapacity && !limitsTenants) || LoggedCommand.TryRead(command) is not { } decoded)
             return false;
-        if (
-            hasCapacity
-            && (
-                state.Auth.View.TenantOf(decoded.Username) is not { } tenant
-                || state.Usage[tenant.Id].ResidentBytes <= tenantLimit
-            )
-        )
+        var growth = CommandTable.Find(decoded.OperationCase)?.Growth(state.Store, decoded) ?? Growth.None;
+        if (growth == Growth.None)
             return false;
-        return CommandTable.Find(decoded.OperationCase)?.Growth(state.Store, decoded) is { } growth
-            && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
+        var tenant = View.Auth.TenantOf(decoded.Username)?.Id ?? 0;
+        if (tenant != 0 && StatePressure.OutrunsTrimming(View, limit + tolerance, tenant))
+            return true;
+        var used = View.ResidentBytes - Math.Max(tolerance, StatePressure.ToleranceFor(View, limit, tenant));
+        return used >= (growth == Growth.Entries ? StatePressure.MaxEntriesBytes(limit) : limit);
     }
 
     /// <summary>
-    /// Fills in the fields of a command that depend on this member's options: the quota, history retention, the slice
+    /// Fills in the fields of a command that depend on this member's options: the limits, history retention, the slice
     /// size and the minimum lease TTL. Also assigns a lease ID if the client did not provide one. The fields are set
     /// before the command is appended to the Raft log, so that members with different options apply it identically.
     /// </summary>
@@ -161,6 +172,7 @@ public sealed class StateMachine
     public void PrepareProposal(Command command, LeaseId leaseId)
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
+        command.MemoryBytes = View.Auth.Tenants.IsInUse ? View.SharedMemory.Total : 0;
         CommandTable.Find(command.OperationCase)?.Prepare(command, settings with { NewLeaseId = leaseId });
     }
 
@@ -174,8 +186,8 @@ public sealed class StateMachine
     /// </param>
     /// <param name="maxChanges">
     /// The number of key changes after which the method stops and leaves the remaining entries unapplied. Retained
-    /// memory also counts toward this limit. The method also stops after a slice, and when a standby discards
-    /// its data.
+    /// memory and visited keys also count toward this limit. The method also stops after a slice, and when a standby
+    /// discards its data.
     /// </param>
     public IReadOnlyList<ApplyResult> Apply(
         IReadOnlyList<Entry> entries,
@@ -189,6 +201,7 @@ public sealed class StateMachine
         commands.BeginBatch();
         var indexed = state.Store.RowsIndexed;
         var reservedBefore = responses.TotalReserved;
+        var visitsBefore = state.KeyVisits;
         foreach (var entry in entries)
         {
             if (entry.Index <= Applied)
@@ -197,10 +210,11 @@ public sealed class StateMachine
             // Only the change list retains rows that have already been written to the engine.
             var retained =
                 Math.Max(batch.Writes.SizeBytes, state.Store.ChangeBytes) + responses.TotalReserved - reservedBefore;
-            if (commands.HasSliced || state.Store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
+            var work = retained / BytesPerChange + (state.KeyVisits - visitsBefore) / VisitsPerChange;
+            if (commands.HasSliced || state.Store.RowsIndexed - indexed + work >= maxChanges)
                 break;
             Invariant.Require(entry.Index == Applied.Next);
-            results.Add(commands.Run(entry, isAwaited));
+            results.Add(Run(entry, isAwaited));
             Applied = entry.Index;
             AppliedTerm = entry.Term;
             hashHistory.Add(Applied, batch.Hash);
@@ -220,14 +234,22 @@ public sealed class StateMachine
     /// <summary>Whether a command is being applied in slices, for which the leader must propose more entries.</summary>
     public bool IsSlicing => state.Slices.IsRunning;
 
+    /// <inheritdoc cref="Slicing.SliceQueue.First"/>
+    public ulong? FirstTicket => state.Slices.Queue.First;
+
     /// <summary>
-    /// Completes the sliced command, if there is one, with entries that are not in the Raft log. Use this method only
-    /// on a copy of the state that no member runs on.
+    /// Returns whether the command with the given <see cref="ApplyResult.Ticket"/> has waited enough.
+    /// </summary>
+    public bool IsDue(ulong ticket) => state.Slices.Queue.IsDue(ticket, IsSlicing);
+
+    /// <summary>
+    /// Completes the sliced command and discards the tickets of waiting commands, with entries that are not in the Raft
+    /// log. Use this method only on a copy of the state that no member runs on.
     /// </summary>
     public void FinishSlices()
     {
         var slice = new Command { NextSlice = new() }.ToByteArray();
-        while (IsSlicing)
+        while (IsSlicing || FirstTicket is not null)
             Apply([new(AppliedTerm, Applied.Next, EntryKind.Normal, slice)], static _ => false);
     }
 
@@ -277,6 +299,19 @@ public sealed class StateMachine
     /// find the engine closed retry against the new state.
     /// </summary>
     public void ReplaceWith(StateMachine next) => published.ReplaceWith(next.published);
+
+    ApplyResult Run(Entry entry, Func<ulong, bool> isAwaited)
+    {
+        foreach (var skipped in options.SkippedEntries)
+            if (skipped.Matches(entry))
+                entry = entry with { Data = default };
+        applying = entry;
+        var visitsBefore = state.KeyVisits;
+        var result = commands.Run(entry, isAwaited);
+        result.KeyVisits = state.KeyVisits - visitsBefore;
+        applying = null;
+        return result;
+    }
 
     bool RetainsHistory() => options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
 
@@ -388,6 +423,12 @@ public sealed class StateMachine
             HistoryFloors = state.Store.Floors,
             Locks = state.Slices.Locks is { Incomplete: not null } locks ? locks : null,
             Usage = state.Usage.Saved,
+            SharedData = new SharedCapacity(options.QuotaBytes, state.Quota.LiveBytes),
+            SharedMemory = new SharedCapacity(
+                StatePressure.MaxEntriesBytes(options.MaxResidentBytes),
+                state.TenantQuota.LiveResidentBytes
+            ),
+            HistoryMemory = state.HistoryMemory.Snapshot(state.Auth.View.Tenants, state.Store.Reader.Root),
             Replication = state.Links.View,
             LeaseDigest = state.Leases.Digest,
             Compactions = state.Store.Compactions,
@@ -396,7 +437,7 @@ public sealed class StateMachine
             SavedIndexRevision = new(state.Store.SavedIndexRevision),
             TotalPutBytes = state.Store.TotalPutBytes,
             LeaseCount = state.Leases.Count,
-            LargeLeases = state.Leases.LargeLeases,
+
             LiveBytes = state.Quota.LiveBytes,
             ResidentBytes = ResidentCost.Total(state.Store.ResidentBytes, state.Leases.Count, state.Auth.View.Bytes),
             HistoryBytes = state.Store.HistoryBytes,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Store.Protocol.Replicated;
 
 namespace Store.State.StateMachines;
@@ -36,6 +37,11 @@ public sealed record StateOptions
     /// <summary>The maximum memory for the response to one command, in bytes.</summary>
     public long MaxResponseBytes { get; init; } = 128 << 20;
 
+    /// <summary>
+    /// The maximum number of keys that one command may delete or one lease may have, or zero for no limit.
+    /// </summary>
+    public long MaxDeletedKeys { get; init; }
+
     /// <summary>The minimum lease TTL in seconds, which is 1.5 election timeouts rounded up.</summary>
     public long MinLeaseTtlSeconds { get; init; } = 2;
 
@@ -44,4 +50,10 @@ public sealed record StateOptions
     /// <see cref="TrimHistory"/> commands to remove it.
     /// </summary>
     public bool RetainsHistory { get; init; }
+
+    /// <summary>
+    /// The entries that are applied as if they were empty, because applying them stops every member. Unlike the other
+    /// options, this one must be the same on all members.
+    /// </summary>
+    public ImmutableArray<EntryFingerprint> SkippedEntries { get; init; } = [];
 }

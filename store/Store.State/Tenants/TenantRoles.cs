@@ -65,6 +65,15 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         return error;
     }
 
+    /// <summary>Returns the keys of the role tenant that a command may create or remove, if there is one.</summary>
+    public KeySpan? KeysAffectedBy(Command command) =>
+        IsEnabled
+        && RoleOf(command) is { } name
+        && auth.View.Roles.TryGetValue(name, out var role)
+        && (PrefixOf(role) ?? PrefixAfter(command, role)) is { } prefix
+            ? KeySpan.OfPrefix(prefix)
+            : null;
+
     void Synchronize(string role, AuthView before)
     {
         var prefix = IsEnabled && auth.View.Roles.TryGetValue(role, out var found) ? PrefixOf(found) : null;

@@ -67,7 +67,8 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
             record.Endpoint = request.Endpoint ?? record.Endpoint;
             record.Owner = request.HasOwner ? request.Owner : record.Owner;
             record.Suspended = request.HasSuspended ? request.Suspended : record.Suspended;
-            if (record.Suspended != tenant.IsSuspended)
+            record.SuspendedByOwner = request.HasSuspendedByOwner ? request.SuspendedByOwner : record.SuspendedByOwner;
+            if ((record.Suspended || record.SuspendedByOwner) != tenant.IsSuspended)
                 record.Since = auth.View.Revision + 1;
         });
         if (!updated.Record.Equals(tenant.Record))

@@ -1,4 +1,5 @@
 using Store.Protocol.Etcdserverpb;
+using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using Store.State.Requests;
 using SortOrder = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
@@ -7,20 +8,12 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State.Views;
 
 /// <summary>One message of a RangeStream.</summary>
-/// <param name="KeyValues">The encoded mvccpb.KeyValue messages.</param>
-/// <param name="KeyValueBytes">The encoded size of those messages as fields of the response.</param>
 /// <param name="IsLast">
 /// Whether this is the last chunk. Only the last chunk carries the header, <paramref name="More"/> and
 /// <paramref name="Count"/>.
 /// </param>
 /// <param name="Count">The number of keys in the whole range, as reported by a unary Range.</param>
-public sealed record RangeChunk(
-    IReadOnlyList<ReadOnlyMemory<byte>> KeyValues,
-    long KeyValueBytes,
-    bool IsLast,
-    bool More,
-    long Count
-);
+public sealed record RangeChunk(RangeRows Rows, bool IsLast, bool More, long Count);
 
 /// <summary>
 /// Splits a range into RangeStream chunks using etcd's rules. The first chunk has ten keys. If a chunk is smaller than
@@ -38,6 +31,7 @@ public sealed class RangeChunks
     const long FirstLimit = 10;
 
     readonly RangePages pages;
+    readonly RowLoader loader;
     readonly bool countOnly;
     readonly long targetBytes;
     long limit = FirstLimit;
@@ -45,9 +39,10 @@ public sealed class RangeChunks
     long sent;
     bool ended;
 
-    RangeChunks(RangePages pages, RangeRequest request, long targetBytes)
+    RangeChunks(RangePages pages, RowLoader loader, RangeRequest request, long targetBytes)
     {
         this.pages = pages;
+        this.loader = loader;
         this.targetBytes = targetBytes;
         countOnly = request.CountOnly;
         remaining = request.Limit > 0 ? request.Limit : long.MaxValue;
@@ -80,7 +75,8 @@ public sealed class RangeChunks
         RangeRequest request,
         long targetBytes,
         long maxCost,
-        out RangeChunks? chunks
+        out RangeChunks? chunks,
+        Keyspace? keyspace = null
     )
     {
         chunks = null;
@@ -91,10 +87,15 @@ public sealed class RangeChunks
         if (!request.CountOnly && request.SortTarget != SortTarget.Key)
         {
             error = view.Reader.Find(request, maxCost, out var found);
-            pages = new FoundPages(view.Reader, found, request.KeysOnly);
+            pages = new FoundPages(found);
         }
         if (error == StoreError.None)
-            chunks = new(pages, request, targetBytes);
+            chunks = new(
+                pages,
+                new RowLoader(view.Reader, keyspace ?? Keyspace.Whole, request.KeysOnly),
+                request,
+                targetBytes
+            );
         return error;
     }
 
@@ -106,14 +107,20 @@ public sealed class RangeChunks
         if (countOnly)
         {
             ended = true;
-            return new([], 0, IsLast: true, More: false, pages.RemainingCount);
+            return new(new RangeRows(pages, loader, rows: 0), IsLast: true, More: false, pages.RemainingCount);
         }
-        var keyValues = pages.Next(Math.Min(limit, remaining), 2 * targetBytes, out var bytes);
-        sent += keyValues.Count;
-        remaining -= keyValues.Count;
+        var start = pages.Copy();
+        var rows = pages.Next(Math.Min(limit, remaining), 2 * targetBytes, loader.SizeOf, out var bytes).Length;
+        sent += rows;
+        remaining -= rows;
         ended = !pages.More || remaining == 0;
         limit = NextLimit(bytes);
-        return new(keyValues, bytes, ended, pages.More, ended ? sent + pages.RemainingCount : 0);
+        return new(
+            new RangeRows(start, loader, rows) { KeyValueBytes = bytes },
+            ended,
+            pages.More,
+            ended ? sent + pages.RemainingCount : 0
+        );
     }
 
     long NextLimit(long bytes) =>

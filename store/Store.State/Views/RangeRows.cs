@@ -7,20 +7,26 @@ namespace Store.State.Views;
 
 /// <summary>
 /// Streams the rows of a range. The total size is computed in advance, so that a response of any size can be written
-/// incrementally after its length prefix. The sizes of current rows come from the index. Older rows must be read one
-/// extra time to determine their size.
+/// incrementally after its length prefix.
 /// </summary>
 public sealed class RangeRows
 {
     /// <summary>
-    /// The number of keys to look up per page, regardless of value size. Keys are small, so a page needs little memory.
+    /// The maximum number of keys to look up per page. Fewer are looked up after a page of large values.
     /// </summary>
     const int MaxPageRows = 512;
 
     readonly RangePages pages;
+    readonly RowLoader loader;
     long remaining;
+    int pageRows = MaxPageRows;
 
-    RangeRows(RangePages pages, long rows) => (this.pages, remaining) = (pages, rows);
+    internal RangeRows(RangePages pages, RowLoader loader, long rows)
+    {
+        this.pages = pages;
+        this.loader = loader;
+        remaining = rows;
+    }
 
     /// <summary>The store's current revision, for the response header.</summary>
     public Revision Revision { get; private init; }
@@ -30,19 +36,20 @@ public sealed class RangeRows
     public bool More { get; private init; }
 
     /// <summary>The total encoded size of all rows as fields of the response.</summary>
-    public long KeyValueBytes { get; private init; }
+    public long KeyValueBytes { get; internal init; }
 
     /// <summary>
-    /// Returns the next rows. Their total size can exceed <paramref name="maxBytes"/> by at most one row. Returns an
-    /// empty list after the last row.
+    /// Returns the next rows, or <c>null</c> after the last one. Their total size can exceed
+    /// <paramref name="maxBytes"/> by at most one row.
     /// </summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Next(long maxBytes)
+    public RowPage? Next(long maxBytes)
     {
         if (remaining == 0)
-            return [];
-        var keyValues = pages.Next(Math.Min(remaining, MaxPageRows), maxBytes, out _);
-        remaining -= keyValues.Count;
-        return keyValues;
+            return null;
+        var rows = pages.Next(Math.Min(remaining, pageRows), maxBytes, loader.SizeOf, out var bytes);
+        remaining -= rows.Length;
+        pageRows = Math.Min(MaxPageRows, 2 * rows.Length);
+        return new RowPage(loader, rows) { Bytes = bytes };
     }
 
     /// <summary>Reads and discards all rows of the range.</summary>
@@ -50,7 +57,8 @@ public sealed class RangeRows
     public static void Drain(PinnedView view, RangeRequest request, long maxCost)
     {
         Begin(view, request, maxCost, out var rows);
-        while (rows?.Next(64 << 10) is { Count: > 0 }) { }
+        while (rows?.Next(64 << 10) is { } page)
+            page.Load();
     }
 
     /// <summary>
@@ -67,27 +75,27 @@ public sealed class RangeRows
         Keyspace? keyspace = null
     )
     {
-        keyspace ??= Keyspace.Whole;
+        var loader = new RowLoader(view.Reader, keyspace ?? Keyspace.Whole, request.KeysOnly);
         rows = null;
         var error = view.Reader.Check(request);
         if (error != StoreError.None)
             return error;
         if (!RangeReader.IsPlain(request))
-            return BeginSorted(view.Reader, request, keyspace, maxCost, out rows);
-        rows = BeginPlain(view.Reader, request, keyspace);
+            return BeginSorted(view.Reader, request, loader, maxCost, out rows);
+        rows = BeginPlain(view.Reader, request, loader);
         return StoreError.None;
     }
 
     /// <summary>Starts reading a range in key order. Rows are looked up as they are read.</summary>
-    static RangeRows BeginPlain(RangeReader reader, RangeRequest request, Keyspace keyspace)
+    static RangeRows BeginPlain(RangeReader reader, RangeRequest request, RowLoader loader)
     {
         var revision = request.Revision <= 0 ? reader.Current : request.Revision;
         var keys = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         var count = IndexReader.Count(reader.Root, keys, revision);
         var rows = request.Limit > 0 ? Math.Min(count, request.Limit) : count;
-        var sizes = new Sizes(reader, keyspace, revision, request.KeysOnly, rows);
+        var sizes = new Sizes(loader, revision, rows);
         IndexReader.Walk(reader.Root, keys, revision, descending: false, ref sizes);
-        return new(new PagesByKey(reader, request), rows)
+        return new(new PagesByKey(reader, request), loader, rows)
         {
             Revision = new(reader.Current),
             Count = count,
@@ -102,7 +110,7 @@ public sealed class RangeRows
     static StoreError BeginSorted(
         RangeReader reader,
         RangeRequest request,
-        Keyspace keyspace,
+        RowLoader loader,
         long maxCost,
         out RangeRows? rows
     )
@@ -114,8 +122,8 @@ public sealed class RangeRows
             return error;
         var bytes = 0L;
         foreach (var row in found.Rows)
-            bytes += KeyValueCodec.FieldSize(SizeOf(reader, keyspace, row.Entry, row.Id, request.KeysOnly));
-        rows = new(new FoundPages(reader, found, request.KeysOnly), found.Rows.Count)
+            bytes += KeyValueCodec.FieldSize(loader.SizeOf(row));
+        rows = new(new FoundPages(found), loader, found.Rows.Count)
         {
             Revision = new(reader.Current),
             Count = found.Count,
@@ -125,12 +133,7 @@ public sealed class RangeRows
         return StoreError.None;
     }
 
-    static int SizeOf(RangeReader reader, Keyspace keyspace, in KeyEntry entry, RowId id, bool keysOnly) =>
-        id == entry.Id
-            ? keyspace.LatestClientSize(entry, keysOnly)
-            : keyspace.ClientSize(reader.Encoded(entry.Found(id), keysOnly)!.Value.Span);
-
-    struct Sizes(RangeReader reader, Keyspace keyspace, long revision, bool keysOnly, long rows) : IEntryVisitor
+    struct Sizes(RowLoader loader, long revision, long rows) : IEntryVisitor
     {
         long rowsLeft = rows;
 
@@ -143,7 +146,7 @@ public sealed class RangeRows
             if (!entry.TryAt(revision, out var id))
                 return true;
             rowsLeft--;
-            Bytes += KeyValueCodec.FieldSize(SizeOf(reader, keyspace, entry, id, keysOnly));
+            Bytes += KeyValueCodec.FieldSize(loader.SizeOf(entry.Found(id)));
             return true;
         }
     }

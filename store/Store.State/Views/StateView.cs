@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State.Auth;
@@ -57,6 +58,9 @@ public sealed class StateView
     /// <summary>Returns whether the request must wait for a later view. See <see cref="Incomplete"/>.</summary>
     public bool IsLocked(RangeRequest request) => Locks?.Blocks(reader.Root, request) == true;
 
+    /// <inheritdoc cref="IsLocked(RangeRequest)"/>
+    public bool IsLocked(TxnRequest request) => Locks?.BlocksKeys(reader.Root, Footprint.Of(request)) == true;
+
     /// <summary>
     /// The lowest of the <see cref="CompactionPoints"/>, which is the only one without tenants. As in etcd, it is -1
     /// before the first compaction.
@@ -75,6 +79,19 @@ public sealed class StateView
 
     /// <summary>Returns the usage of a tenant, or of the keys outside all tenants for ID 0.</summary>
     public KeyspaceUsage UsageOf(uint tenant) => Usage.GetValueOrDefault(tenant, KeyspaceUsage.Empty);
+
+    internal SharedCapacity SharedData { get; init; }
+
+    internal SharedCapacity SharedMemory { get; init; }
+
+    /// <summary>Each tenant's part of <see cref="HistoryBytes"/>.</summary>
+    internal ImmutableDictionary<uint, long> HistoryMemory { get; init; } = ImmutableDictionary<uint, long>.Empty;
+
+    /// <inheritdoc cref="SharedCapacity.DataAllowanceOf"/>
+    public long DataAllowanceOf(Tenant tenant) => SharedData.DataAllowanceOf(tenant, UsageOf(tenant.Id), Auth.Tenants);
+
+    /// <inheritdoc cref="SharedCapacity.MemoryAllowanceOf"/>
+    public long MemoryAllowanceOf(Tenant tenant) => SharedMemory.MemoryAllowanceOf(UsageOf(tenant.Id), Auth.Tenants);
 
     /// <summary>The most recent compactions for which no rows have been physically deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; internal init; } = [];
@@ -97,8 +114,6 @@ public sealed class StateView
     public LogIndex Applied { get; }
 
     public int LeaseCount { get; internal init; }
-
-    public LargeLeases LargeLeases { get; internal init; } = LargeLeases.None;
 
     /// <summary>
     /// The estimated memory, in bytes, that cannot be evicted: the key index, leases, users and roles. It can differ
@@ -200,7 +215,7 @@ public sealed class StateView
 
     /// <summary>
     /// Serves a transaction without a log entry if the selected branches contain only reads. Returns <c>null</c> if the
-    /// transaction must be proposed, because it would write or touches locked keys. The request must have passed
+    /// transaction would write or touches locked keys. The request must have passed
     /// <see cref="RequestValidation.CheckTxn"/>.
     /// </summary>
     /// <param name="maxCost">
@@ -209,28 +224,17 @@ public sealed class StateView
     /// </param>
     public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue) =>
         Read((request, maxCost), static (view, args) =>
-            view.Locks?.BlocksKeys(view.reader.Root, Footprint.Of(args.request)) == true
+            view.IsLocked(args.request)
                 ? (true, null)
                 : (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
         );
 
-    /// <inheritdoc cref="EstimateCost(TxnRequest, long)"/>
-    public CommandCost EstimateCost(PutRequest request, long maxCost) =>
-        Read((request, maxCost), static (view, args) =>
-            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
-        );
-
-    /// <inheritdoc cref="EstimateCost(TxnRequest, long)"/>
-    public CommandCost EstimateCost(DeleteRangeRequest request, long maxCost) =>
-        Read((request, maxCost), static (view, args) =>
-            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
-        );
-
-    /// <summary>Estimates the cost of applying a request to this view.</summary>
+    /// <summary>Estimates the cost of a request in this view. Only puts, deletions and transactions have one.</summary>
     /// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
-    public CommandCost EstimateCost(TxnRequest request, long maxCost) =>
-        Read((request, maxCost), static (view, args) =>
-            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
+    /// <param name="maxVisits">The number of key visits above which counting stops.</param>
+    public CommandCost EstimateCost(IMessage? request, long maxCost, long maxVisits = CommandCost.MaxKeyVisits) =>
+        Read((request, maxCost, maxVisits), static (view, args) =>
+            (true, CostEstimator.Estimate(view.reader, args.request, args.maxCost, args.maxVisits))
         );
 
     /// <summary>

@@ -23,13 +23,13 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     public StoreError Compact(Command command)
     {
         var revision = command.Compaction.Revision;
-        var isRoot = !auth.View.Enabled || auth.View.Users.GetValueOrDefault(command.Username)?.IsRoot != false;
+        var isRoot = IsFromRoot(command);
         var tenant = auth.View.TenantOf(command.Username);
         if (revision <= (isRoot ? store.Points.Lowest : store.Points.At(tenant is null ? [] : tenant.Keys.From.Span)))
             return StoreError.Compacted;
         if (revision > store.Revision)
             return StoreError.FutureRevision;
-        var target = isRoot ? RevisionMap.Uniform(revision) : Tenants.MapOf(tenant?.Id ?? 0, revision);
+        var target = TargetOf(command);
         store.RaisePoints(target);
         if (!command.RetainHistory || (isRoot && command.Compaction.Physical))
             RaiseFloors(target);
@@ -46,13 +46,28 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
 
     public void Trim(TrimHistory trim)
     {
-        var revision = Math.Min(trim.Revision, store.Revision);
-        var target = trim.HasKeyspace ? Tenants.MapOf(trim.Keyspace, revision) : RevisionMap.Uniform(revision);
+        var target = TargetOf(trim);
         // A deleted tenant was compacted when it was removed. Any later change in its prefix is outside all tenants.
         if (trim.Compact && (trim.Keyspace == 0 || Tenants.Find(trim.Keyspace) is not null))
             store.RaisePoints(target);
         RaiseFloors(target);
     }
+
+    /// <summary>Returns the compaction points that a compaction requests.</summary>
+    public RevisionMap TargetOf(Command command) =>
+        IsFromRoot(command)
+            ? RevisionMap.Uniform(command.Compaction.Revision)
+            : Tenants.MapOf(auth.View.TenantOf(command.Username)?.Id ?? 0, command.Compaction.Revision);
+
+    /// <summary>Returns the history floors that a trim requests.</summary>
+    public RevisionMap TargetOf(TrimHistory trim)
+    {
+        var revision = Math.Min(trim.Revision, store.Revision);
+        return trim.HasKeyspace ? Tenants.MapOf(trim.Keyspace, revision) : RevisionMap.Uniform(revision);
+    }
+
+    bool IsFromRoot(Command command) =>
+        !auth.View.Enabled || auth.View.Users.GetValueOrDefault(command.Username)?.IsRoot != false;
 
     void RaiseFloors(RevisionMap target)
     {

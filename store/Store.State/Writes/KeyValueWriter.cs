@@ -1,9 +1,6 @@
-using System.Runtime.InteropServices;
-using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.State.Engine;
-using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
 using Store.State.Quotas;
@@ -14,13 +11,8 @@ namespace Store.State.Writes;
 /// <summary>
 /// Applies Put, DeleteRange and Txn requests to the writer's state and keeps lease attachments up to date.
 /// </summary>
-sealed class KeyValueWriter(
-    MvccStore store,
-    LeaseTable leases,
-    UsageTable usage,
-    TenantQuota quota,
-    ResponseMemoryLimit responseLimit
-) : ITxnOperations
+sealed class KeyValueWriter(MvccStore store, LeaseTable leases, UsageTable usage, ResponseMemoryLimit responseLimit)
+    : ITxnOperations
 {
     public StoreError Check(PutRequest request)
     {
@@ -91,29 +83,13 @@ sealed class KeyValueWriter(
         }
     }
 
-    /// <summary>Applies a transaction, within the quota of the caller's tenant if it has one.</summary>
-    /// <param name="operationsFor">Given the transaction's puts, returns what runs its operations instead.</param>
-    public StoreError Txn(
-        TxnRequest request,
-        Tenant? tenant,
-        out IMessage? response,
-        Func<List<PutRequest>, ITxnOperations>? operationsFor = null
-    )
+    /// <summary>Applies a transaction whose plan has been checked.</summary>
+    /// <param name="operations">Runs the operations. It is this writer unless the transaction is sliced.</param>
+    public TxnResponse Txn(TxnRequest request, TxnPlan plan, ITxnOperations operations)
     {
-        response = null;
-        if (CostEstimator.IsTooLong(store.Reader, request))
-            return StoreError.TransactionTooLong;
-        var plan = TxnPlan.Create(store.Reader, request);
-        Invariant.Require(plan is not null);
-        var error = plan.Check(store.Reader, leases, request);
-        if (error == StoreError.None && tenant is not null)
-            error = quota.AdmitPuts(tenant, CollectionsMarshal.AsSpan(plan.Puts(request)));
-        if (error != StoreError.None)
-            return error;
-        var result = TxnExecutor.Run(plan, request, operationsFor?.Invoke(plan.Puts(request)) ?? this);
-        result.Header.Revision = store.Reader.Current;
-        response = result;
-        return StoreError.None;
+        var response = TxnExecutor.Run(plan, request, operations);
+        response.Header.Revision = store.Reader.Current;
+        return response;
     }
 
     /// <summary>Adds a lease. Can return <c>LeaseTtlTooLarge</c> or <c>LeaseExists</c>.</summary>

@@ -11,13 +11,7 @@ static class FlowControlFlags
         Number(
             "max-client-requests",
             "1024",
-            "Maximum concurrent requests per client while no other client is active. Further requests are queued."
-                + " (StoreCluster only)"
-        ),
-        Number(
-            "max-contended-client-requests",
-            "16",
-            "Maximum concurrent requests per client while other clients are active. (StoreCluster only)"
+            "Maximum concurrent requests per client. Further requests are queued. (StoreCluster only)"
         ),
         Duration(
             "client-io-timeout",
@@ -32,7 +26,6 @@ static class FlowControlFlags
         return new()
         {
             RequestsPerClient = flags["max-client-requests"].InRange(1, 1_000_000),
-            RequestsPerClientContended = flags["max-contended-client-requests"].InRange(1, 1_000_000),
             ClientIoTimeout =
                 timeout.Duration >= TimeSpan.FromSeconds(1) && timeout.Duration <= TimeSpan.FromDays(1)
                     ? timeout.Duration

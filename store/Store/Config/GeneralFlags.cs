@@ -2,6 +2,7 @@ using Store.Api.Auth;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Rpc.Security;
+using Store.State.StateMachines;
 using static Store.Config.Flag;
 
 namespace Store.Config;
@@ -101,6 +102,27 @@ static class GeneralFlags
                     + " afterward."
             )
             .WithApply((options, flag) => options with { ForceNewCluster = flag.Boolean }),
+        Text(
+                "skip-entries",
+                "",
+                "Comma-separated log entries to ignore because applying them stops every member, as INDEX:CHECKSUM"
+                    + " (unsafe). Set the same value on all members. (StoreCluster only)"
+            )
+            .WithApply(
+                (options, flag) =>
+                    options with
+                    {
+                        SkippedEntries =
+                        [
+                            .. flag.List.Select(text =>
+                                EntryFingerprint.TryParse(text)
+                                ?? throw flag.MustBe(
+                                    $"a list of entries as the member logs them (INDEX:CHECKSUM), not '{text}'"
+                                )
+                            ),
+                        ],
+                    }
+            ),
         Text("config-file", "", "Path to a YAML configuration file. If set, all other flags are ignored."),
         Text(
             "proxy",

@@ -75,8 +75,9 @@ static class ClientApi
 
         var agents = new AgentPool(Time);
         var pacer = new BatchPacer(Time);
+        var tenants = new TenantActivity(node, flow, Time);
         var table = new MethodTable([
-            .. Methods(options, member, flow, access, tokens, agents, pacer, logger),
+            .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, logger),
             .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
             .. StartReplication(options, member, flow, pacer, logger, host.Lifetime.ApplicationStopping),
         ]);
@@ -97,7 +98,6 @@ static class ClientApi
         {
             HasStandbyFlag = options.Standby is not null,
         };
-        var tenants = new TenantActivity(node, flow, Time);
         TenantMetrics.Observe(node, tenants);
         var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, tenants, logger);
         var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
@@ -137,6 +137,7 @@ static class ClientApi
         ServerOptions options,
         StoreNode member,
         FlowController flow,
+        TenantActivity activity,
         AccessControl access,
         ITokens tokens,
         AgentPool agents,
@@ -152,7 +153,7 @@ static class ClientApi
         var kv = new KvService(api, identity, node, flow);
         var leases = new LeaseService(identity, node, flow.Bytes.Responses);
         var queue = new LockQueue(kv, leases, feed, access, flow, node);
-        var passwords = new PasswordHashing(options.BcryptCost, flow.Work.Passwords);
+        var passwords = new PasswordHashing(options.BcryptCost, flow.Scheduler.Passwords);
         var auth = new AuthService(
             identity,
             node,
@@ -173,7 +174,7 @@ static class ClientApi
             flow
         );
         var snapshots = new SnapshotService(node, identity, flow, logger);
-        var tenants = new TenantService(identity, node, api);
+        var tenants = new TenantService(identity, node, api, activity);
         return
         [
             .. EtcdMethods.Methods(kv, new(node, identity, api, flow)),
@@ -188,7 +189,7 @@ static class ClientApi
             ),
             .. TenantMethods.Methods(tenants),
             .. TenantMethods.Methods(snapshots, new(node, tenants, new(node, api), pacer, api)),
-            .. HistoryMethods.Create(api, identity, node, flow, access, agents),
+            .. HistoryMethods.Create(api, identity, node, flow, access, agents, tenants),
         ];
     }
 

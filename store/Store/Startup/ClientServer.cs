@@ -50,12 +50,15 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             options.Memory,
             options.MaxReadResponseBytes,
             TimeProvider.System
-        );
+        )
+        {
+            HasTenants = () => member.Loop.View.Auth.Tenants.IsInUse,
+        };
         var endpoints = new TenantEndpoints(
             name => member.Loop.View.Auth.Tenants.WithServerName(name),
             logging.CreateLogger("Store.Listener")
         );
-        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System)
+        var clients = new ClientRegistry(flow.Scheduler.Seats, flow.Memory, TimeProvider.System)
         {
             FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
             Endpoints = new EndpointConnections(id =>

@@ -149,7 +149,7 @@ public sealed class FieldTests
         ["StoreTenant.clusterRef"] = TenantSetup,
         ["StoreTenant.quota"] = TenantSetup,
         ["StoreTenant.limits"] = TenantSetup,
-        ["StoreTenant.suspended"] = nameof(TenantSuspensionTests.The_field_suspends_and_resumes_the_tenant),
+        ["StoreTenant.suspend"] = nameof(TenantSuspensionTests.The_field_suspends_and_resumes_the_tenant),
         ["StoreTenant.secret"] = nameof(TenantCertificateTests.The_Secrets_have_exactly_the_entries_of_their_format),
         ["StoreTenant.deletionPolicy"] = nameof(
             TenantTests.The_Delete_policy_keeps_the_resource_until_the_data_is_gone

@@ -691,6 +691,23 @@ tests:
               description: >-
                 At 100%, the tenant cannot grant leases. Find the client that leaks leases, or increase the limit.
               runbook_url: operator/docs/runbooks.md#storetenantleaselimit
+  - name: a tenant alerts when its memory allowance shrinks
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_memory_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 90x40
+      - series: storecluster_tenant_memory_allowance_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 500x20 100x20
+    alert_rule_test:
+      - { alertname: StoreTenantMemoryLow, eval_time: 20m, exp_alerts: [] }
+      - alertname: StoreTenantMemoryLow
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: Tenant shop of etcd/s is using 90% of its memory.
+              description: At 100%, the tenant cannot create keys. Delete keys, or increase the members' memory limit.
+              runbook_url: operator/docs/runbooks.md#storetenantmemorylow
   - name: an overcommitted cluster alerts only when it fills up
     interval: 1m
     input_series:
@@ -711,8 +728,8 @@ tests:
             exp_annotations:
               summary: The tenants of etcd/s are using 75% of an overcommitted cluster.
               description: >-
-                The tenants' quotas add up to more than the cluster's quota, so the cluster can fill up and reject the
-                writes of all tenants. Increase the cluster's quota, or reduce the tenants' quotas.
+                The tenants' quotas add up to more than the cluster's quota, so the largest tenants cannot create keys
+                once it is 75% full. Increase the cluster's quota, or reduce the tenants' quotas.
               runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
   - name: an undo window that stays short alerts, and one that recovers after a defragmentation does not
     interval: 1m

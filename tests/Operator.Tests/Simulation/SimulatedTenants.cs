@@ -98,6 +98,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
         tenant.Limits = request.Limits ?? tenant.Limits;
         tenant.Endpoint = request.Endpoint ?? tenant.Endpoint;
         tenant.Suspended = request.HasSuspended ? request.Suspended : tenant.Suspended;
+        tenant.SuspendedByOwner = request.HasSuspendedByOwner ? request.SuspendedByOwner : tenant.SuspendedByOwner;
         foreach (var user in request.AddUsers)
             users.Users[user] = users.Users.GetValueOrDefault(user, new("", Root: false)) with { Tenant = tenant.Name };
         return Describe(tenant);

@@ -12,27 +12,27 @@ public sealed class TenantSuspensionTests
     public void The_field_suspends_and_resumes_the_tenant()
     {
         using var world = new TenantWorld(Allowing);
-        world.Apply(Spec with { Suspended = true });
+        world.Apply(Spec with { Suspend = true });
         world.RunUntil(Reason.Suspended);
-        Assert.True(world.Stored.Suspended);
+        Assert.True(world.Stored.SuspendedByOwner);
         Assert.True(world.Tenant.Status!.Suspended);
         Assert.Equal("True", Assert.Single(world.Tenant.Status.Conditions!).Status);
 
-        world.Apply(Spec with { Suspended = false });
+        world.Apply(Spec);
         world.RunUntilReady();
-        Assert.False(world.Stored.Suspended);
+        Assert.False(world.Stored.SuspendedByOwner);
         Assert.Null(world.Tenant.Status.Suspended);
     }
 
     [Fact]
-    public void Without_the_field_a_manual_suspension_is_reported_and_kept()
+    public void The_field_cannot_lift_the_suspension_of_an_administrator()
     {
         using var world = new TenantWorld(Allowing);
         world.Apply(Spec);
         world.RunUntilReady();
 
         world.Stored.Suspended = true;
-        world.Apply(Spec with { Quota = new("100Mi") });
+        world.Apply(Spec with { Suspend = false, Quota = new("100Mi") });
         world.RunUntil(Reason.Suspended);
 
         Assert.Equal((true, 100L << 20), (world.Stored.Suspended, world.Stored.Limits.QuotaBytes));
@@ -53,9 +53,9 @@ public sealed class TenantSuspensionTests
             }
         );
 
-        world.Apply(Spec with { Suspended = true });
+        world.Apply(Spec with { Suspend = true });
         world.RunUntil(Reason.ResourceConflict);
 
-        Assert.True(world.Stored.Suspended);
+        Assert.True(world.Stored.SuspendedByOwner);
     }
 }

@@ -168,6 +168,8 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
                 HistoryBytes = 0,
                 CompactRevision = 0,
                 OldestRevision = 0,
+                // The restored member has another memory budget.
+                MemoryAllowanceBytes = 0,
             };
         var tenants = await ListAsync(await Cluster.ConnectAsync("root", member));
         Assert.Equal(expected.Tenants.Select(WithoutHistory), tenants.Select(WithoutHistory));
@@ -237,8 +239,12 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
         return restored;
     }
 
-    static async Task<IReadOnlyList<TenantInfo>> ListAsync(UserClient root) =>
-        [.. (await root.Tenants.ListAsync(new(), cancellationToken: Cancellation)).Tenants];
+    /// <summary>The load is left out, because each member counts its own since it started.</summary>
+    static async Task<IReadOnlyList<TenantInfo>> ListAsync(UserClient root)
+    {
+        var list = await root.Tenants.ListAsync(new(), cancellationToken: Cancellation);
+        return [.. list.Tenants.Select(tenant => new TenantInfo(tenant) { Load = null })];
+    }
 
     static async Task<ShellResult> RunAsync(string program, params string[] arguments) =>
         (await Shell.RunAsync(program, arguments, null, Timeout, cancellationToken: Cancellation)).Succeeded();

@@ -51,7 +51,10 @@ sealed class Commands : Parser
                 continue;
             var command = LoggedCommand.TryRead(record);
             Require(command is not null, "protobuf can parse every accepted command");
-            _ = CommandTable.EstimateCost(state.View, command!, maxCost: 1 << 20);
+            _ = state.View.EstimateCost(
+                command!.Txn ?? command.Put ?? (IMessage?)command.DeleteRange,
+                maxCost: 1 << 20
+            );
             if (command!.Txn is { } transaction)
                 _ = state.View.Txn(transaction);
             SampleState.Apply(state, record);

@@ -318,7 +318,7 @@ public sealed class NoisyClientTests
     /// Creates a handler that connects from the given address. Without certificates or users, the source address
     /// identifies the client.
     /// </summary>
-    static SocketsHttpHandler CreateHandlerFrom(string address) =>
+    internal static SocketsHttpHandler CreateHandlerFrom(string address) =>
         new()
         {
             ConnectCallback = async (context, cancellationToken) =>

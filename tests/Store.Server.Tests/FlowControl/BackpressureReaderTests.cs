@@ -13,14 +13,11 @@ public sealed class BackpressureReaderTests : IDisposable
 {
     const int HeadersFrame = 1,
         DataFrame = 0;
-    static readonly FlowControlOptions Options = new();
+    static readonly FlowControlOptions Options = new() { RequestsPerClient = 16 };
 
-    readonly FairLimiter requests = new FlowController(
-        Options,
-        MemoryBudget.Default,
-        1 << 20,
-        TimeProvider.System
-    ).Requests;
+    readonly FairLimiter requests = new FlowController(Options, MemoryBudget.Default, 1 << 20, TimeProvider.System)
+        .Scheduler
+        .Seats;
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
     readonly CancellationTokenSource closed = new();
     readonly ClientConnection client;
@@ -51,16 +48,15 @@ public sealed class BackpressureReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task A_burst_of_requests_is_left_unread_while_other_clients_are_active()
+    public async Task A_burst_of_requests_beyond_the_seats_of_its_client_is_left_unread()
     {
-        Assert.True(requests.TryAcquire(new Rpc.FlowControl.Client("other"), 1, out _));
         Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var consumed = 0;
         var read = input.ReadAsync(TestContext.Current.CancellationToken);
         for (; read.IsCompletedSuccessfully; read = input.ReadAsync(TestContext.Current.CancellationToken))
             consumed += Consume(await read);
-        Assert.InRange(consumed, Options.RequestsPerClientContended, 5 * Options.RequestsPerClientContended);
+        Assert.InRange(consumed, Options.RequestsPerClient, 5 * Options.RequestsPerClient);
 
         for (var started = 0; started < 10; started++)
             client.MarkStarted();
@@ -104,7 +100,6 @@ public sealed class BackpressureReaderTests : IDisposable
     [Fact]
     public async Task Bytes_that_were_already_counted_are_delivered_even_without_free_capacity()
     {
-        Assert.True(requests.TryAcquire(new Rpc.FlowControl.Client("other"), 1, out _));
         Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var first = await input.ReadAsync(TestContext.Current.CancellationToken);

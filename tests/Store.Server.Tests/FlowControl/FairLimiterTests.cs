@@ -61,7 +61,7 @@ public class FairLimiterTests
         var requests = new List<Task>();
         for (var i = 0; i < count; i++)
         {
-            var limits = new FairLimits(PerClient: 1, PerClientContended: 1, Total: 1, ContentionWindow: 0);
+            var limits = new FairLimits(Shared: 1, Total: 1);
             var limiter = new FairLimiter(limits, TimeProvider.System);
             permits.Add(await limiter.AcquireAsync(client, 1, Token));
             requests.AddRange(Enumerable.Range(0, count).Select(_ => KeepRequestingAsync(limiter)));

@@ -5,9 +5,7 @@ namespace Store.Server.Tests;
 
 public class FairQueueTests
 {
-    const long ContentionWindow = 10;
-
-    readonly FairQueue queue = new(new(PerClient: 100, PerClientContended: 10, Total: 150, ContentionWindow));
+    readonly FairQueue queue = new(new(Shared: 100, Total: 150));
     readonly FairShare hog = new();
     readonly FairShare other = new();
 
@@ -15,49 +13,47 @@ public class FairQueueTests
     public void A_single_client_gets_the_full_per_client_limit()
     {
         for (var i = 0; i < 100; i++)
-            Assert.True(queue.TryAcquire(hog, 1, i));
-        Assert.False(queue.TryAcquire(hog, 1, 100));
+            Assert.True(queue.TryAcquire(hog, 1));
+        Assert.False(queue.TryAcquire(hog, 1));
     }
 
     [Fact]
-    public void A_new_client_does_not_wait_for_a_client_that_is_at_its_limit()
+    public void A_light_client_does_not_wait_and_costs_a_busy_one_only_what_it_holds()
     {
         Fill();
-        Assert.True(queue.TryAcquire(other, 1, 1));
-        // Another client is now active, so the first client is subject to the lower concurrency limit.
         queue.Enqueue(new(hog, 1));
-        for (var i = 0; i < 90; i++)
-        {
-            queue.Release(hog, 1);
-            Assert.Null(queue.Next(2));
-        }
-        queue.Release(hog, 1);
-        Assert.Same(hog, queue.Next(2)!.Share);
-    }
-
-    [Fact]
-    public void A_client_that_was_idle_for_the_contention_window_no_longer_counts_as_active()
-    {
-        Assert.True(queue.TryAcquire(other, 1, 0));
+        queue.Enqueue(new(hog, 1));
+        Assert.True(queue.TryAcquire(other, 1));
+        queue.Release(hog, 2);
+        Assert.NotNull(queue.Next());
+        Assert.Null(queue.Next());
         queue.Release(other, 1);
-        var admitted = 0;
-        while (queue.TryAcquire(hog, 1, 1))
-            admitted++;
-        Assert.Equal(10, admitted);
-        queue.Enqueue(new(hog, 1));
-        Assert.Null(queue.Next(ContentionWindow));
-        Assert.NotNull(queue.Next(ContentionWindow + 1));
+        Assert.NotNull(queue.Next());
+        Assert.Equal(100, hog.InUse);
     }
 
-    [Fact]
-    public void A_client_with_a_request_in_flight_still_counts_as_active()
+    [Theory]
+    [InlineData(false, 100)]
+    [InlineData(true, 10)]
+    public void Only_a_client_outside_tenants_exceeds_the_shared_capacity_while_it_is_alone(bool isTenant, long alone)
     {
-        Assert.True(queue.TryAcquire(other, 1, 0));
-        for (var i = 0; i < 10; i++)
-            Assert.True(queue.TryAcquire(hog, 1, 1));
-        Assert.False(queue.TryAcquire(hog, 1, 5 * ContentionWindow));
-        // A client with a dead connection must not throttle other clients indefinitely.
-        Assert.True(queue.TryAcquire(hog, 1, 100 * ContentionWindow));
+        var seats = new FairQueue(new(Shared: 10, Total: 200) { PerClient = 100 });
+        var busy = new FairShare(isTenant);
+        Assert.True(seats.TryAcquire(other, 1));
+        Assert.Equal(9, TakeAll(seats, busy));
+        seats.Release(other, 1);
+        Assert.Equal(alone, TakeAll(seats, busy));
+    }
+
+    [Theory]
+    [InlineData(3, 20)]
+    [InlineData(1_000, 1)]
+    public void A_guaranteed_share_is_available_however_many_clients_keep_their_seats(int attackers, long share)
+    {
+        var seats = new FairQueue(new(Shared: 100, Total: 150) { GuaranteesShares = true });
+        for (var i = 0; i < attackers; i++)
+            TakeAll(seats, new FairShare());
+        Assert.Equal(share, TakeAll(seats, other));
     }
 
     [Theory]
@@ -66,7 +62,7 @@ public class FairQueueTests
     [InlineData(7, 2)]
     public void Two_saturating_clients_get_equal_shares_regardless_of_request_cost(long cost, long otherCost)
     {
-        var full = new FairQueue(new(PerClient: 20, PerClientContended: 20, Total: 20, ContentionWindow));
+        var full = new FairQueue(new(Shared: 20, Total: 20));
         var costs = new Dictionary<FairShare, long> { [hog] = cost, [other] = otherCost };
         var served = new Dictionary<FairShare, long> { [hog] = 0, [other] = 0 };
         var inFlight = new Queue<FairQueueEntry>();
@@ -75,7 +71,7 @@ public class FairQueueTests
             Submit(i % 100 == 0 ? other : hog);
         for (var step = 0; step < 3000; step++)
         {
-            while (full.Next(step) is { } next)
+            while (full.Next() is { } next)
                 inFlight.Enqueue(next);
             var done = inFlight.Dequeue();
             full.Release(done.Share, done.Cost);
@@ -86,7 +82,7 @@ public class FairQueueTests
 
         void Submit(FairShare share)
         {
-            if (!full.TryAcquire(share, costs[share], 0))
+            if (!full.TryAcquire(share, costs[share]))
                 full.Enqueue(new(share, costs[share]));
             else
                 inFlight.Enqueue(new(share, costs[share]));
@@ -94,17 +90,18 @@ public class FairQueueTests
     }
 
     [Fact]
-    public void A_request_that_waits_for_the_total_limit_is_not_overtaken()
+    public void Small_requests_overtake_one_that_waits_for_the_total_limit_only_until_they_have_had_as_much()
     {
         Fill();
-        Assert.True(queue.TryAcquire(other, 45, 1));
-        var third = new FairShare();
-        Assert.False(queue.TryAcquire(third, 9, 1));
-        queue.Enqueue(new(third, 9));
-        Assert.Null(queue.Next(1));
-        Assert.False(queue.TryAcquire(new(), 1, 1));
-        queue.Release(hog, 4);
-        Assert.Same(third, queue.Next(1)!.Share);
+        var large = new FairShare();
+        queue.Enqueue(new(large, 60));
+        Assert.Null(queue.Next());
+        var overtaken = 0;
+        for (; overtaken < 100 && queue.TryAcquire(other, 1); overtaken++)
+            queue.Release(other, 1);
+        Assert.Equal(59, overtaken);
+        queue.Release(hog, 10);
+        Assert.Same(large, queue.Next()!.Share);
     }
 
     [Fact]
@@ -116,11 +113,17 @@ public class FairQueueTests
         Assert.False(queue.Cancel(entry));
         Assert.Equal(0, queue.Waiting);
         queue.Release(hog, 100);
-        Assert.True(queue.TryAcquire(hog, 100, 5));
+        Assert.True(queue.TryAcquire(hog, 100));
+    }
+
+    static long TakeAll(FairQueue seats, FairShare share)
+    {
+        while (seats.TryAcquire(share, 1)) { }
+        return share.InUse;
     }
 
     void Fill()
     {
-        Assert.True(queue.TryAcquire(hog, 100, 0));
+        Assert.True(queue.TryAcquire(hog, 100));
     }
 }

@@ -110,10 +110,15 @@ public sealed class QueuedLargeRequestTests
         using var blocker = await StartUnfinishedRequestAsync(http, store);
         var kv = new KV.KVClient(channel);
         var value = ByteString.CopyFrom(new byte[valueBytes]);
-        var puts = Enumerable.Range(0, count).Select(key => TryPutAsync(kv, key, value)).ToList();
-        await Wait.UntilAsync(async () =>
-            await store.MetricAsync(Queued) + puts.Count(put => put.IsCompleted) >= count
-        );
+        List<Task<string?>> puts = [];
+        // The client can send all headers of a burst before any data, and those requests really are partially sent.
+        foreach (var burst in Enumerable.Range(0, count).Chunk(BackpressureReader.MaxPartialRequests))
+        {
+            puts.AddRange(burst.Select(key => TryPutAsync(kv, key, value)));
+            await Wait.UntilAsync(async () =>
+                await store.MetricAsync(Queued) + puts.Count(put => put.IsCompleted) >= puts.Count
+            );
+        }
         blocker.Abort();
         return [.. (await Task.WhenAll(puts).WaitAsync(TimeSpan.FromMinutes(1), Token)).OfType<string>()];
     }

@@ -76,6 +76,17 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public async Task A_tenant_that_occupies_all_slots_does_not_block_others_behind_the_same_address()
+    {
+        var limit = CreateLimit();
+        var open = await FillAsync(limit, "10.0.0.1");
+        open[..^1].ForEach(connection => connection.Slot.AssignTo("evil"));
+        open[^1].Slot.AssignTo("shop");
+        Assert.True(new Connection(limit, "10.0.0.1").Slot.AdmitAsync(OpenBytes).IsCompleted);
+        Assert.Equal([false, false, true, false], open.Select(connection => connection.IsAborted));
+    }
+
+    [Fact]
     public async Task Sources_are_admitted_round_robin_and_closed_connections_are_skipped()
     {
         var limit = CreateLimit();

@@ -29,6 +29,8 @@ public class StatusMappingTests
         StoreError.MemberReplaying,
         StoreError.TenantUnavailable,
         StoreError.TenantLeaseLimit,
+        StoreError.TenantMemoryLimit,
+        StoreError.TenantKeyTooLong,
         StoreError.TenantWatchLimit,
         StoreError.TenantConnectionLimit,
         StoreError.TenantWriteRate,

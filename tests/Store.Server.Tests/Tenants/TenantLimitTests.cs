@@ -118,13 +118,7 @@ public sealed class TenantLimitTests(TenantLimitTests.Fixture fixture) : IClassF
         public TenantCluster Cluster { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() =>
-            Cluster = await TenantCluster.StartAsync(
-                1,
-                tls: false,
-                CancellationToken.None,
-                "--max-client-requests=2",
-                "--max-contended-client-requests=2"
-            );
+            Cluster = await TenantCluster.StartAsync(1, tls: false, CancellationToken.None, "--max-client-requests=2");
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();
     }

@@ -71,17 +71,11 @@ sealed class ModelAdmission(ModelStore store, ModelTenants tenants, ModelUsage u
         };
     }
 
-    bool FitsQuota(Command command, ModelTenant tenant, long unreleased)
-    {
-        var (used, margin) = (usage.Recount(tenant).Bytes + unreleased, tenant.Quota + tenant.Quota / 10);
-        if (command.LeaseGrant is not null)
-            return used + ModelUsage.RowCost <= margin;
-        if ((command.Put ?? SelectedPut(command.Txn)) is not { } put)
-            return true;
-        var old = store.Live.GetValueOrDefault(put.Key.ToStringUtf8());
-        var growth = ModelUsage.Cost(put.Key, put.Value) - (old is null ? 0 : ModelUsage.Cost(old.Key, old.Value));
-        return growth <= 0 || used + growth <= (old is null ? tenant.Quota : margin);
-    }
+    /// <summary>The workload is too small to use up the overdraft for updates and leases.</summary>
+    bool FitsQuota(Command command, ModelTenant tenant, long unreleased) =>
+        (command.Put ?? SelectedPut(command.Txn)) is not { } put
+        || store.Live.ContainsKey(put.Key.ToStringUtf8())
+        || usage.Recount(tenant).Bytes + unreleased + ModelUsage.Cost(put.Key, put.Value) <= tenant.Quota;
 
     PutRequest? SelectedPut(TxnRequest? txn) =>
         txn?.Compare is [var compare]

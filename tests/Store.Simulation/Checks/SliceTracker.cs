@@ -63,13 +63,14 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
     public SliceStep Apply(Entry entry, Command? command)
     {
         var (before, wasPlanning, term) = (state.View, IsPlanning, state.AppliedTerm);
+        var hadTickets = state.FirstTicket is not null;
         var error = state.Apply([entry], static _ => false) is [var result] ? result.Error : StoreError.None;
         if (running is not null && entry.Term != term)
             report.LeaderChanges++;
         if (before.Incomplete is not null && Revision > before.Revision)
             report.InterleavedWrites++;
         if (error == StoreError.KeysLocked)
-            return Locked(entry);
+            return Locked(entry, hadTickets);
         if (running is null && IsSlicing)
             Count(running = command!);
         var step = new SliceStep(
@@ -86,10 +87,10 @@ sealed class SliceTracker(StateOptions options, SliceReport report)
         return step;
     }
 
-    SliceStep Locked(Entry entry)
+    SliceStep Locked(Entry entry, bool hadTickets)
     {
-        if (running is null)
-            throw new SimulationFailureException($"entry {entry.Index} is locked, but no sliced command is running");
+        if (running is null && !hadTickets)
+            throw new SimulationFailureException($"entry {entry.Index} is locked, but no command is ahead of it");
         report.LockedCommands++;
         return new SliceStep(Effective: null, Error: StoreError.KeysLocked);
     }

@@ -259,7 +259,7 @@ public class AuthorizationTests
     {
         var auth = AuthMachine.CreateWithAuth().View.Auth;
         var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
-        for (var i = 0; i < LargeLeases.MinKeys; i++)
+        for (var i = 0; i < 50_000; i++)
             lease.Attach(Machine.Text($"b{i}").ToByteArray());
         var start = Stopwatch.GetTimestamp();
         for (var i = 0; i < 10_000; i++)

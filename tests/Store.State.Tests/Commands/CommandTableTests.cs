@@ -119,17 +119,21 @@ public sealed class CommandTableTests
     }
 
     [Fact]
-    public void A_sliced_command_delays_every_command_that_does_not_name_its_keys()
+    public void A_sliced_command_does_not_delay_commands_for_other_keys_or_older_history()
     {
         Operation[] byKeys = [Operation.Put, Operation.DeleteRange, Operation.Txn];
         Operation[] byLease = [Operation.LeaseGrant, Operation.LeaseRevoke];
-        AssertExceptions([.. Local, .. byKeys, .. byLease], StoreError.KeysLocked, machine =>
-        {
-            machine.Put("a");
-            machine.Put("b");
-            var all = new DeleteRangeRequest { Key = Machine.Text("a"), RangeEnd = Machine.Text("c") };
-            machine.Run(new() { DeleteRange = all, SliceKeys = 1 });
-        });
+        AssertExceptions(
+            [.. Local, .. UsersAndRoles, .. byKeys, .. byLease, Operation.Compaction, Operation.Trim],
+            StoreError.KeysLocked,
+            machine =>
+            {
+                machine.Put("a");
+                machine.Put("b");
+                var all = new DeleteRangeRequest { Key = Machine.Text("a"), RangeEnd = Machine.Text("c") };
+                machine.Run(new() { DeleteRange = all, SliceKeys = 1 });
+            }
+        );
     }
 
     [Fact]

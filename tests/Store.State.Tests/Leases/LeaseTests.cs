@@ -133,34 +133,6 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void The_view_reports_leases_with_a_large_number_of_keys()
-    {
-        var machine = new Machine();
-        machine.Grant(7);
-        machine.Grant(8);
-        for (var first = 0; first < LargeLeases.MinKeys; first += 10_000)
-        {
-            var puts = Enumerable
-                .Range(first, 10_000)
-                .Select(i => new RequestOp
-                {
-                    RequestPut = new() { Key = Machine.Text($"k{i}"), Lease = 7 },
-                });
-            Assert.Equal(0, machine.View.LargeLeases.KeyCountOf(7));
-            machine.Run(new() { Txn = new() { Success = { puts } } });
-        }
-        machine.Put("another", lease: 7);
-        machine.Reopen();
-        static RequestOp Put(long lease) => new() { RequestPut = new() { Lease = lease } };
-        var inner = new RequestOp { RequestTxn = new() { Failure = { Put(8), Put(7) } } };
-        var largeLeases = machine.View.LargeLeases;
-        Assert.Equal((50_001, 0), (largeLeases.KeyCountOf(7), largeLeases.KeyCountOf(8)));
-        Assert.Equal(50_001, largeLeases.KeyCountOf(new TxnRequest { Success = { Put(8), inner } }));
-        machine.Revoke(7);
-        Assert.Equal(0, machine.View.LargeLeases.KeyCountOf(7));
-    }
-
-    [Fact]
     public void The_keys_of_a_lease_are_read_page_by_page()
     {
         var machine = new Machine();

@@ -78,14 +78,15 @@ public class RangeChunksTests
             StoreError.None,
             RangeChunks.Begin(view, WithAllKeys(new()), TargetBytes, long.MaxValue, out var chunks)
         );
-        var keys = chunks!.Next()!.KeyValues.Count;
+        var keys = Load(chunks!.Next()!).KeyValues.Count;
         for (var i = 0; i < 40; i++)
             machine.Put($"a{i:d4}", "changed");
         machine.Delete("a0039");
         machine.Compact(machine.View.Revision.Value);
         machine.CompactAll();
-        while (chunks.Next() is { } chunk)
+        while (chunks.Next() is { } next)
         {
+            var chunk = Load(next);
             keys += chunk.KeyValues.Count;
             Assert.All(chunk.KeyValues, kv =>
                 Assert.Equal("s", Protocol.Mvccpb.KeyValue.Parser.ParseFrom(kv.Span).Value.ToStringUtf8())
@@ -158,7 +159,7 @@ public class RangeChunksTests
         using var view = machine.View.Pin();
         Assert.Equal(StoreError.None, RangeRows.Begin(view, request, long.MaxValue, out var range));
         var rows = new List<ReadOnlyMemory<byte>>();
-        while (range!.Next(1000) is { Count: > 0 } page)
+        while (range!.Next(1000)?.Load() is { } page)
             rows.AddRange(page);
         var unary = machine.View.Range(request);
         Assert.Equal(
@@ -188,16 +189,31 @@ public class RangeChunksTests
         return request;
     }
 
-    static List<RangeChunk> Chunks(Machine machine, RangeRequest request)
+    static List<LoadedChunk> Chunks(Machine machine, RangeRequest request)
     {
         using var view = machine.View.Pin();
         Assert.Equal(
             StoreError.None,
             RangeChunks.Begin(view, WithAllKeys(request), TargetBytes, long.MaxValue, out var chunks)
         );
-        var all = new List<RangeChunk>();
+        var all = new List<LoadedChunk>();
         while (chunks!.Next() is { } chunk)
-            all.Add(chunk);
+            all.Add(Load(chunk));
         return all;
     }
+
+    static LoadedChunk Load(RangeChunk chunk)
+    {
+        var rows = new List<ReadOnlyMemory<byte>>();
+        while (chunk.Rows.Next(1000) is { } page)
+            rows.AddRange(page.Load());
+        var message = new RangeResponse
+        {
+            Kvs = { rows.Select(row => Protocol.Mvccpb.KeyValue.Parser.ParseFrom(row.Span)) },
+        };
+        Assert.Equal(message.CalculateSize(), chunk.Rows.KeyValueBytes);
+        return new LoadedChunk(rows, chunk.IsLast, chunk.More, chunk.Count);
+    }
+
+    sealed record LoadedChunk(List<ReadOnlyMemory<byte>> KeyValues, bool IsLast, bool More, long Count);
 }

@@ -145,8 +145,10 @@ sealed class ReplicaTrio
     public void SettleUntil(Func<bool> isDone)
     {
         while (!isDone() && Ids.FirstOrDefault(id => replicas[id].HasEffects) is { IsNone: false } id)
-            ExecuteEffects(replicas[id], replicas[id].TakeEffects());
+            Step(replicas[id]);
     }
+
+    public void Step(Replica replica) => ExecuteEffects(replica, replica.TakeEffects());
 
     public Reply ReplyTo(ulong requestId) => Assert.Single(replies, reply => reply.RequestId == requestId);
 

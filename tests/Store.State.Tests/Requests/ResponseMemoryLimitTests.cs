@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
-using Store.State.Commands;
 using Store.State.Requests;
 using Store.State.StateMachines;
 using Store.State.Views;
@@ -12,8 +11,7 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State.Tests;
 
 /// <summary>
-/// Tests the memory use of commands and responses. The cost of a command is estimated before the command is proposed.
-/// Memory use is also limited while the command is applied, when it can no longer be rejected.
+/// Tests the estimated cost of requests, and the limit on responses that exceed their estimate.
 /// </summary>
 public class ResponseMemoryLimitTests
 {
@@ -61,21 +59,10 @@ public class ResponseMemoryLimitTests
     public void The_estimated_cost_of_a_command_covers_the_size_of_its_response()
     {
         var machine = CreateFilledMachine(new());
-        var all = CommandTable.EstimateCost(
-            machine.View,
-            new Command { DeleteRange = DeleteAll(prevKv: true) },
-            long.MaxValue
-        );
+        var all = machine.View.EstimateCost(DeleteAll(prevKv: true), long.MaxValue);
         Assert.Equal(Keys, all.Deletions);
         Assert.InRange(all.ResponseCost, Keys * ValueBytes, 3 * Keys * ValueBytes);
-        Assert.Equal(
-            new CommandCost(0, Keys),
-            CommandTable.EstimateCost(
-                machine.View,
-                new Command { DeleteRange = DeleteAll(prevKv: false) },
-                long.MaxValue
-            )
-        );
+        Assert.Equal(new CommandCost(0, Keys), machine.View.EstimateCost(DeleteAll(prevKv: false), long.MaxValue));
 
         // The estimate includes ranges in nested transactions and uses the more expensive branch.
         var nested = new TxnRequest();
@@ -116,7 +103,7 @@ public class ResponseMemoryLimitTests
         Assert.InRange(
             machine.View.EstimateCost(nested, long.MaxValue).KeyVisits,
             2 * Keys + Keys * ValueBytes / 1024,
-            2 * Keys + 3 * Keys * ValueBytes / 1024
+            2 * Keys + 4 * Keys * ValueBytes / 1024
         );
 
         txn.Compare.Add(Enumerable.Repeat(txn.Compare[0], (int)(CommandCost.MaxKeyVisits / Keys)));
@@ -151,7 +138,7 @@ public class ResponseMemoryLimitTests
             Assert.InRange(
                 machine.View.EstimateCost(txn, ResponseBytes).KeyVisits,
                 Keys * ValueBytes / 1024,
-                3 * Keys * ValueBytes / 1024
+                4 * Keys * ValueBytes / 1024
             );
     }
 
@@ -165,15 +152,15 @@ public class ResponseMemoryLimitTests
         range.CountOnly = true;
         var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
         Assert.Equal(0, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
-        // The last revision in this list does not exist yet. It is estimated as a historical read too, because other
-        // commands may advance the store past it before this transaction is applied.
+        // The last revision does not exist yet, but it may by the time the transaction runs.
         foreach (var revision in new[] { old, old + 1, old + 2 })
         {
             range.Revision = revision;
             Assert.Equal(Keys, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
         }
         (range.CountOnly, range.Limit, range.Revision) = (false, 1, old);
-        Assert.Equal(Keys, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
+        // The old value is loaded too.
+        Assert.Equal(Keys + 2 * (ValueBytes / 512), machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
     }
 
     [Theory]
@@ -218,9 +205,9 @@ public class ResponseMemoryLimitTests
         using var view = machine.View.Pin();
         Assert.Equal(StoreError.None, RangeRows.Begin(view, request, long.MaxValue, out var range));
         var rows = new List<ReadOnlyMemory<byte>>();
-        while (range!.Next(30_000) is { Count: > 0 } page)
+        while (range!.Next(30_000)?.Load() is { } page)
         {
-            Assert.InRange(page.Count, 1, 4);
+            Assert.InRange(page.Length, 1, 4);
             rows.AddRange(page);
         }
         var unary = machine.View.Range(request);

@@ -51,6 +51,7 @@ public sealed class RandomSlicingTests
             }
         );
 
+        readonly List<(Command Command, ulong Ticket)> waiting = [];
         Command? running;
 
         /// <summary>The result of the running command on the other machine, once it has taken its revision.</summary>
@@ -62,6 +63,11 @@ public sealed class RandomSlicingTests
         {
             if (running is not null && random.Next(2) == 0)
                 Continue(sliced.Run(new() { NextSlice = new() }));
+            else if (
+                waiting.FindIndex(each => sliced.State.IsDue(each.Ticket)) is >= 0 and var due
+                && random.Next(4) > 0
+            )
+                Retry(due);
             else if (random.Next(40) == 0)
                 Reopen();
             else if (random.Next(10) == 0)
@@ -102,17 +108,26 @@ public sealed class RandomSlicingTests
             };
         }
 
+        void Retry(int index)
+        {
+            var command = waiting[index].Command;
+            waiting.RemoveAt(index);
+            Apply(command);
+        }
+
         void Apply(Command command)
         {
-            command.RequestId = ++lastRequestId;
+            if (command.RequestId == 0)
+                command.RequestId = ++lastRequestId;
             var proposed = command.Clone();
             sliced.State.PrepareProposal(proposed, LeaseId.None);
-            var hash = sliced.View.StateHash;
+            var before = (sliced.View.RowsIndexed, sliced.View.LeaseCount, sliced.View.CompactionPoints);
             var result = sliced.Run(proposed);
             if (result.Error == StoreError.KeysLocked)
             {
-                Assert.NotNull(running);
-                Assert.Equal(hash, sliced.View.StateHash);
+                Assert.True(running is not null || waiting.Count > 0);
+                Assert.Equal(before, (sliced.View.RowsIndexed, sliced.View.LeaseCount, sliced.View.CompactionPoints));
+                waiting.Add((command, result.Ticket));
                 Count("locked");
             }
             else if (result.Error == StoreError.SlicesRemain)

@@ -110,14 +110,33 @@ public sealed class SlicedProposalTests
         var compaction = new Command
         {
             RequestId = Compaction,
-            Compaction = new() { Revision = 2 },
+            Compaction = new() { Revision = Keys + 2 },
         };
         trio[trio.Ids[^1]].Propose(compaction);
+        trio.Step(trio[trio.Ids[^1]]);
         trio.Settle();
         trio.Tick(10);
 
         Assert.True(trio.ReplyTo(Compaction).Result!.Index < trio.ReplyTo(Deletion + 1).Result!.Index);
         Assert.Equal(0, trio.Leader.State.View.KeyCount);
+    }
+
+    [Fact]
+    public void The_ticket_of_a_member_that_is_gone_does_not_block_later_commands()
+    {
+        var (leader, follower) = (trio.Leader, trio.Follower);
+        leader.Propose(Delete(Deletion, "a0", "a2"));
+        trio.Step(leader);
+        follower.Propose(Delete(SameKey, "a2", "a3"));
+        trio.Step(follower);
+        trio.SettleUntil(() => leader.State.FirstTicket == SameKey);
+        Assert.Equal(SameKey, leader.State.FirstTicket);
+        trio.Cut(follower);
+        leader.Propose(Delete(OtherKey, "a3", "a4"));
+        trio.Settle();
+        Assert.False(trio.HasReply(OtherKey));
+        trio.Tick(12);
+        Assert.Equal(StoreError.None, trio.ReplyTo(OtherKey).Error);
     }
 
     [Fact]

@@ -111,6 +111,7 @@ public sealed class MovingTenantTests
                 record.Endpoint = new() { ServerNames = { "shop.example.com" } };
                 record.Owner = "team";
                 record.Suspended = true;
+                record.SuspendedByOwner = true;
             });
         var target = new AuthTable(new AppliedBatch());
 

@@ -90,5 +90,15 @@ public sealed class SuspendedTenantTests
         Assert.Equal(None, machine.DeleteTenant("team"));
     }
 
+    [Fact]
+    public void The_owner_and_the_administrator_suspend_a_tenant_independently()
+    {
+        machine.Update(new() { Name = "shop", SuspendedByOwner = true });
+        Assert.Equal(TenantSuspended, machine.PutAs("shop", "a"));
+        Suspend("shop");
+        machine.Update(new() { Name = "shop", SuspendedByOwner = false });
+        Assert.Equal(TenantSuspended, machine.PutAs("shop", "a"));
+    }
+
     void Suspend(string name) => Assert.Equal(None, machine.Update(new() { Name = name, Suspended = true }));
 }

@@ -27,14 +27,20 @@ public sealed class TenantQuotaTests
         Assert.Equal(StoreError.None, machine.PutAs("blog", "b", Quota));
     }
 
-    [Fact]
-    public void Updates_and_lease_grants_may_exceed_the_quota_by_a_tenth()
+    [Theory]
+    [InlineData(5_000)]
+    [InlineData(100)]
+    public void Updates_beyond_the_quota_are_bounded_and_leave_room_to_mark_an_object_as_deleted(int step)
     {
-        machine.PutAs("shop", "a", 99_500);
-        Assert.Equal(StoreError.None, machine.PutAs("shop", "a", 109_300));
-        Assert.Equal(StoreError.None, machine.GrantAs("shop", 1));
-        Assert.Equal(StoreError.NoSpace, machine.GrantAs("shop", 2));
-        Assert.Equal(StoreError.NoSpace, machine.PutAs("shop", "a", 110_000));
+        machine.PutAs("shop", "pod", 100);
+        var size = 90_000;
+        while (machine.PutAs("shop", "a", size + step) == StoreError.None)
+            size += step;
+        machine.Reopen();
+
+        Assert.InRange(machine.Usage("shop").Bytes, Quota, Quota + (64 << 10));
+        Assert.Equal(StoreError.NoSpace, machine.PutAs("shop", "a", size + step));
+        Assert.Equal(StoreError.None, machine.PutAs("shop", "pod", 140));
     }
 
     [Fact]
@@ -50,9 +56,9 @@ public sealed class TenantQuotaTests
     }
 
     [Fact]
-    public void A_quota_below_the_usage_blocks_only_growth()
+    public void A_quota_far_below_the_usage_still_allows_small_updates_and_leases()
     {
-        machine.PutAs("shop", "a", 50_000);
+        machine.PutAs("shop", "a", 90_000);
         Assert.Equal(
             StoreError.None,
             machine.Manage(
@@ -66,8 +72,10 @@ public sealed class TenantQuotaTests
                 }
             )
         );
-        Assert.Equal(StoreError.NoSpace, machine.PutAs("shop", "a", 50_001));
-        Assert.Equal(StoreError.None, machine.PutAs("shop", "a", 50_000));
+        Assert.Equal(StoreError.NoSpace, machine.PutAs("shop", "b"));
+        Assert.Equal(StoreError.NoSpace, machine.PutAs("shop", "a", 99_000));
+        Assert.Equal(StoreError.None, machine.PutAs("shop", "a", 91_000));
+        Assert.Equal(StoreError.None, machine.GrantAs("shop", 1));
         Assert.Equal(StoreError.None, machine.DeleteAs("shop", "a"));
     }
 
@@ -147,29 +155,5 @@ public sealed class TenantQuotaTests
         Assert.Equal(StoreError.None, machine.As("shop", new() { LeaseRevoke = new() { ID = 1 } }));
         Assert.Equal((0, 1), (machine.RangeAs("shop").Count, machine.RangeAs("blog").Count));
         Assert.Equal(StoreError.None, machine.GrantAs("shop", 3));
-    }
-
-    [Fact]
-    public void A_tenant_cannot_fill_the_memory_of_the_state()
-    {
-        var small = TenantSteps.Start(new() { ValueCacheBytes = 512 << 10, MaxResidentBytes = 1 << 20 });
-        Assert.All(["shop", "blog"], tenant => small.Create(tenant));
-        var keys = 0;
-        while (!IsRejected("shop", keys))
-            small.PutAs("shop", Key(keys++));
-        Assert.InRange(small.View.ResidentBytes, 400 << 10, 500 << 10);
-        Assert.False(IsRejected("shop", 0), "updates need no new memory");
-        Assert.False(IsRejected("blog", 0));
-
-        static string Key(int number) => $"{number}".PadRight(1_000);
-        bool IsRejected(string user, int number)
-        {
-            var put = new Command
-            {
-                Username = user,
-                Put = new() { Key = small.Tenant(user).Keyspace.ToStored(Machine.Text(Key(number))) },
-            };
-            return small.State.WouldExceedMemoryLimit(Google.Protobuf.MessageExtensions.ToByteArray(put));
-        }
     }
 }

@@ -51,7 +51,7 @@ public sealed class WriteCostTests
     {
         var shared = TenantSteps.Start();
         shared.Create("shop");
-        var cost = WriteCost.Of(shared.View, new CompactionRequest(), 0, long.MaxValue)!.Value;
+        var cost = WriteCost.Of(shared.View, new CompactionRequest(), 0, estimate: default)!.Value;
         Assert.True(cost.Work > CostOf(new CompactionRequest())!.Value.Work);
         Assert.False(cost.CanAdd);
     }
@@ -62,5 +62,6 @@ public sealed class WriteCostTests
             RequestPut = new() { Key = Machine.Text("a"), IgnoreValue = ignoresValue },
         };
 
-    WriteCost? CostOf(IMessage request) => WriteCost.Of(machine.View, request, request.CalculateSize(), 1 << 30);
+    WriteCost? CostOf(IMessage request) =>
+        WriteCost.Of(machine.View, request, request.CalculateSize(), machine.View.EstimateCost(request, 1 << 30));
 }

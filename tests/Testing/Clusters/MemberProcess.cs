@@ -178,9 +178,12 @@ public sealed class MemberProcess : IAsyncDisposable
 
     /// <summary>Scrapes the client port, and returns the value of one series.</summary>
     /// <param name="series">The name of the metric, including its labels if it has any.</param>
-    public async Task<double> MetricAsync(string series)
+    /// <param name="token">The token of root, which a cluster with tenants requires.</param>
+    public async Task<double> MetricAsync(string series, string? token = null)
     {
         using var http = new HttpClient(NewHandler());
+        if (token is not null)
+            http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         var lines = (await http.GetStringAsync(new Uri($"{ClientUrl}/metrics"))).Split('\n');
         var sample = lines.Single(line => line.StartsWith($"{series} ", StringComparison.Ordinal));
         return double.Parse(sample[series.Length..], CultureInfo.InvariantCulture);

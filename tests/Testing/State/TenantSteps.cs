@@ -101,7 +101,12 @@ public static class TenantSteps
         }
 
         /// <summary>Translates and prepares a command as the request pipeline does, and applies it.</summary>
-        public StoreError As(string user, Command command)
+        public StoreError As(string user, Command command) => machine.RunAs(user, machine.Prepare(user, command));
+
+        public StoreError TxnAs(string user, IEnumerable<RequestOp> operations) =>
+            machine.As(user, new() { Txn = Operations.Txn(operations) });
+
+        public Command Prepare(string user, Command command)
         {
             machine
                 .View.Auth.KeyspaceOf(user)
@@ -113,7 +118,8 @@ public static class TenantSteps
                         ?? (IMessage?)command.LeaseRevoke
                 );
             machine.State.PrepareProposal(command, LeaseId.None);
-            return machine.RunAs(user, command);
+            command.Username = user;
+            return command;
         }
 
         public StoreError PutAs(string user, string key, int bytes = 1, long lease = 0) =>

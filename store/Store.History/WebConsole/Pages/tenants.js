@@ -25,7 +25,8 @@ const fullness = ({ used_bytes: used = 0, effective_limits: limits }) => Math.ma
 
 const isFenced = ({ state = 'ACTIVE' }) => state !== 'ACTIVE';
 
-const isUnserved = tenant => isFenced(tenant) || tenant.suspended === true;
+const isSuspended = tenant => tenant.suspended === true || tenant.suspended_by_owner === true;
+const isUnserved = tenant => isFenced(tenant) || isSuspended(tenant);
 
 /** Sorts the tenants that need attention first. */
 const byUrgency = (a, b) => isUnserved(b) - isUnserved(a) || fullness(b) - fullness(a);
@@ -34,7 +35,8 @@ const byUrgency = (a, b) => isUnserved(b) - isUnserved(a) || fullness(b) - fulln
 const MOVES = { RECEIVING: 'moving to this cluster', MOVED: 'served by another cluster' };
 
 function State({ tenant }) {
-  const { state = 'ACTIVE', operation, suspended } = tenant;
+  const { state = 'ACTIVE', operation } = tenant;
+  const suspended = isSuspended(tenant);
   const level = state in MOVES ? 'warning' : isFenced(tenant) ? 'critical' : 'ok';
   const detail = MOVES[state] ?? (isFenced(tenant) && `${plural(operation.changed_keys, 'key')} so far`);
   return html`
@@ -56,12 +58,15 @@ function rowOf(tenant) {
     html`<${State} tenant=${tenant} />`,
     html`<span class=${isNear ? 'bad' : ''}>${size(tenant.used_bytes)} of ${limit(limits.quota_bytes, size)}</span>
       ${limits.quota_bytes > 0 && html`<${Meter} value=${used} level=${isNear && 'critical'} />`}`,
-    count(tenant.keys),
+    html`${count(tenant.keys)}
+      <div><small>Memory: ${size(tenant.memory_bytes)} of ${limit(tenant.memory_allowance_bytes, size)}</small></div>`,
     `${count(tenant.leases)} of ${limit(limits.max_leases)}`,
     size(tenant.history_bytes),
     html`<small>
-      Watches: ${limit(limits.max_watches)}<br />
-      Connections: ${limit(limits.max_connections)}<br />
+      Seats: ${count(tenant.load?.seats)}, queued: ${count(tenant.load?.queued_requests)}<br />
+      Buffers: ${size(tenant.load?.buffer_bytes)}<br />
+      Watches: ${count(tenant.load?.watches)} of ${limit(limits.max_watches)}<br />
+      Connections: ${count(tenant.load?.connections)} of ${limit(limits.max_connections)}<br />
       Writes: ${limit(limits.write_bytes_per_second, bytes => `${size(bytes)}/s`)}
     </small>`,
   ];
