@@ -31,6 +31,16 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         using var tenant = new Side(cluster.Members, "tenant");
         using var user = new Side(cluster.Members, "user");
         await CompareAsync("tenant / user with a role", tenant, user, cancellationToken);
+
+        var neighbor = await cluster.CreateTenantAsync("neighbor");
+        UserClient[] neighbors =
+        [
+            neighbor,
+            await cluster.ConnectAsync("neighbor", 1),
+            await cluster.ConnectAsync("neighbor", 2),
+        ];
+        using var shared = new Side(cluster.Members, "tenant") { Neighbors = neighbors };
+        await CompareAsync("with a quiet neighbor / alone", shared, tenant, cancellationToken, tolerance: 0.1);
     }
 
     async Task CompareWithBaselineAsync(string program, CancellationToken cancellationToken)
@@ -49,7 +59,13 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         await CompareAsync("no tenants / baseline", measured, reference, cancellationToken);
     }
 
-    async Task CompareAsync(string name, Side measured, Side reference, CancellationToken cancellationToken)
+    async Task CompareAsync(
+        string name,
+        Side measured,
+        Side reference,
+        CancellationToken cancellationToken,
+        double tolerance = 0.05
+    )
     {
         foreach (var workload in new[] { "put", "get" })
         {
@@ -70,10 +86,10 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
             var (a, b) = (totals[measured], totals[reference]);
             report(
                 $"{workload} throughput, {name} ({a.PerSecond:N0} / {b.PerSecond:N0})",
-                Goal.AtLeast(0.95),
+                Goal.AtLeast(1 - tolerance),
                 a.PerSecond / b.PerSecond
             );
-            report($"{workload} CPU per request, {name}", Goal.AtMost(1.05), a.CpuSeconds / b.CpuSeconds);
+            report($"{workload} CPU per request, {name}", Goal.AtMost(1 + tolerance), a.CpuSeconds / b.CpuSeconds);
         }
     }
 
@@ -81,6 +97,9 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
     sealed class Side(LoopbackCluster cluster, string user) : IDisposable
     {
         readonly ControlPlane client = new(cluster, user, Connections);
+
+        /// <summary>The clients that each write twice a second during a round.</summary>
+        public UserClient[] Neighbors { get; init; } = [];
 
         TimeSpan Cpu => cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
 
@@ -91,10 +110,19 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         )
         {
             var (started, cpu, value) = (Stopwatch.GetTimestamp(), Cpu, ControlPlane.Value(ValueBytes));
+            var quiet = Task.WhenAll(Neighbors.Select(WriteRarelyAsync));
             var counts = await Task.WhenAll(
                 Enumerable.Range(0, Outstanding).Select(slot => RepeatAsync(client.Kv(slot)))
             );
-            return (new(counts.Sum(), 0, Stopwatch.GetElapsedTime(started), new()), Cpu - cpu);
+            var result = (new LoadResult(counts.Sum(), 0, Stopwatch.GetElapsedTime(started), new()), Cpu - cpu);
+            await quiet;
+            return result;
+
+            async Task WriteRarelyAsync(UserClient neighbor)
+            {
+                while (Stopwatch.GetElapsedTime(started) < duration)
+                    await Task.WhenAll(neighbor.PutAsync("heartbeat"), Task.Delay(500, cancellationToken));
+            }
 
             async Task<long> RepeatAsync(KV.KVClient kv)
             {
