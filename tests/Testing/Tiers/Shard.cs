@@ -18,6 +18,8 @@ public enum Shard
     Faults,
     Integrity,
     Hostile,
+    HostileTenants,
+    ManyHostileTenants,
     Memory,
     Backups,
     Migration,

@@ -1,0 +1,115 @@
+using Xunit;
+
+namespace Chaos.Tests;
+
+/// <summary>Tenants attack three members with a memory budget of 512 MiB. README.md describes the runs.</summary>
+public sealed class HostileTenantTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    const int Members = 3;
+
+    static readonly TimeSpan AttackTime = TimeSpan.FromSeconds(6);
+
+    TenantCluster cluster = null!;
+
+    static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        cluster = await TenantCluster.StartAsync(Members, tls: false, Token, "--memory-budget=512MiB");
+        await cluster.CreateTenantAsync(Bystanders.TenantName);
+    }
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [Soak(Shard.HostileTenants)]
+    public Task A_few_attackers_stop_neither_a_member_nor_another_tenant_nor_root(int attackers) =>
+        RunAsync(attackers, TimeSpan.FromMinutes(7.5));
+
+    [Fact]
+    [Soak(Shard.ManyHostileTenants)]
+    public Task Ten_attackers_stop_neither_a_member_nor_another_tenant_nor_root() =>
+        RunAsync(attackers: 10, TimeSpan.FromMinutes(15));
+
+    async Task RunAsync(int attackers, TimeSpan duration)
+    {
+        var seed = Seeds.One();
+        var tenants = await CreateAttackersAsync(attackers);
+        var bystanders = new Bystanders(cluster);
+        var attacks = new Outcomes();
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        end.CancelAfter(duration);
+        await Task.WhenAll([
+            bystanders.RunAsync(end.Token),
+            .. tenants.Select((tenant, number) => AttackAsync(tenant, new Random(seed + number), attacks, end.Token)),
+        ]);
+
+        output.WriteLine($"{bystanders}\nattackers: {attacks}");
+        AssertServed(bystanders);
+        Assert.InRange(bystanders.Root.Latency(1), TimeSpan.Zero, TimeSpan.FromSeconds(2));
+    }
+
+    /// <summary>The output has the latencies under each attack.</summary>
+    [Fact]
+    [Soak(Shard.HostileTenants)]
+    public async Task Another_tenant_is_served_under_each_attack()
+    {
+        var random = new Random(Seeds.One());
+        var tenant = (await CreateAttackersAsync(1))[0];
+        foreach (var (name, attack) in HostileTenant.Attacks.Prepend(("no attack", _ => Task.CompletedTask)))
+        {
+            var bystanders = new Bystanders(cluster);
+            var attacks = new Outcomes();
+            using var end = new CancellationTokenSource(AttackTime);
+            await Task.WhenAll(
+                bystanders.RunAsync(end.Token),
+                attack(new HostileTenant(tenant, random, attacks, end.Token))
+            );
+            output.WriteLine($"## {name}\n{bystanders}\nattacker: {attacks}");
+            AssertServed(bystanders);
+            await new HostileTenant(tenant, random, attacks, Token).DeleteAllAsync();
+        }
+    }
+
+    static async Task AttackAsync(UserClient[] members, Random random, Outcomes outcomes, CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
+            stop.CancelAfter(AttackTime * (1 + 2 * random.NextDouble()));
+            var tenant = new HostileTenant(members, new Random(random.Next()), outcomes, stop.Token);
+            if (random.Next(2) == 0)
+                await tenant.DeleteAllAsync();
+            await HostileTenant.Attacks[random.Next(HostileTenant.Attacks.Count)].Run(tenant);
+        }
+    }
+
+    Task<UserClient[][]> CreateAttackersAsync(int count) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, count)
+                .Select(async number =>
+                {
+                    var name = $"evil{number}";
+                    await cluster.CreateTenantAsync(name);
+                    return await Task.WhenAll(
+                        Enumerable.Range(0, Members).Select(member => cluster.ConnectAsync(name, member))
+                    );
+                })
+        );
+
+    void AssertServed(Bystanders bystanders)
+    {
+        foreach (var member in cluster.Members.Members)
+        {
+            Assert.True(member.IsRunning, $"{member.Name} has exited.\n{member.LogTail()}");
+            Assert.DoesNotContain(nameof(OutOfMemoryException), member.Log(), StringComparison.Ordinal);
+            Assert.InRange(member.PeakResidentBytes(), 0, 512 << 20);
+        }
+        Assert.All([bystanders.Light, bystanders.Occasional, bystanders.Root], outcomes =>
+            Assert.True(outcomes is { Errors.IsEmpty: true, Successes: > 0 }, outcomes.ToString())
+        );
+    }
+}
