@@ -131,14 +131,11 @@ public sealed class RestoredMembersTests : IDisposable
         ];
         try
         {
-            foreach (var agent in agents)
-                await agent.WaitAsync(
-                    "the agent logs its role",
-                    _ => agent.Log.Contains("backup agent role changed", StringComparison.Ordinal),
-                    cancellationToken
-                );
-            Assert.Contains(agents, agent =>
-                agent.Log.Contains("\"role\":\"standby: the agent of member ", StringComparison.Ordinal)
+            // The first role that an agent logs can predate the publication of the members' client URLs.
+            await Wait.UntilAsync(() =>
+                agents.Count(agent =>
+                    agent.Log.Contains("\"role\":\"standby: the agent of member ", StringComparison.Ordinal)
+                ) >= 2
             );
         }
         finally
