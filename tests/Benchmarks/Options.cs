@@ -52,6 +52,7 @@ sealed record Options
           --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
           --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
           --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).
+          --attacks all|A,B     Measure a light tenant's latency under each attack of a hostile one (about 4 minutes).
           --scale               Run the workloads and all long benchmarks, with --keys 1000000,10000000 (about
                                 50 minutes and 40 GB of disk space).
 
@@ -103,7 +104,12 @@ sealed record Options
     public bool MeasuresWorkloads =>
         Scale
         || (
-            Keys.Count == 0 && Revisions == 0 && LargeCommandKeys == 0 && !Kubernetes && Tenants == 0 && Gigabytes == 0
+            Keys.Count == 0
+            && Revisions == 0
+            && LargeCommandKeys == 0
+            && !Kubernetes
+            && !MeasuresTenants
+            && Gigabytes == 0
         );
 
     /// <summary>The selected workloads that measure replication between clusters.</summary>
@@ -132,6 +138,11 @@ sealed record Options
 
     /// <summary>The number of active tenants for the tenant benchmark, or zero to skip it.</summary>
     public int Tenants { get; init; }
+
+    /// <summary>The names of the <see cref="HostileTenant.Attacks"/> to measure.</summary>
+    public IReadOnlyList<string> Attacks { get; init; } = [];
+
+    public bool MeasuresTenants => Tenants > 0 || Attacks.Count > 0;
 
     /// <summary>The write rate limit of the flooding tenant in bytes per second, or zero for the default.</summary>
     public long FloodLimit { get; init; }
@@ -177,7 +188,7 @@ sealed record Options
                 MovedMegabytes = 50,
             },
             "--plaintext" => this with { Plaintext = true },
-            "--scale" => With("--pauses")!.With("--kubernetes")!.With("--tenants")! with
+            "--scale" => With("--pauses")!.With("--kubernetes")!.With("--tenants")!.With("--attacks", "all") with
             {
                 Scale = true,
                 Keys = [1_000_000, 10_000_000],
@@ -223,6 +234,7 @@ sealed record Options
                     Baseline = Path.GetFullPath(value),
                 }
                 : throw new FormatException($"--baseline {value} does not exist."),
+            "--attacks" => this with { Attacks = ParseAttacks(value) },
             "--flood-limit" => this with { FloodLimit = long.Parse(value, CultureInfo.InvariantCulture) },
             "--load" => this with { LoadAll = value == "all" },
             "--data-dir" => this with { DirectoryPath = value },
@@ -240,6 +252,15 @@ sealed record Options
         Enum.TryParse<CapacityPhase>(name, ignoreCase: true, out var phase) && Enum.IsDefined(phase)
             ? phase
             : throw new FormatException($"Unknown phase {name} for --phases.");
+
+    static string[] ParseAttacks(string value)
+    {
+        string[] known = [.. HostileTenant.Attacks.Select(attack => attack.Name)];
+        var names = value == "all" ? known : value.Split(',');
+        return names.Except(known).Any()
+            ? throw new FormatException($"--attacks must be all, or any of {string.Join(", ", known)}.")
+            : names;
+    }
 
     static int[] Numbers(string value) => [.. value.Split(',').Select(n => int.Parse(n, CultureInfo.InvariantCulture))];
 

@@ -8,6 +8,12 @@ if (args is ["attack", var port, var seconds, .. var kinds])
     return 0;
 }
 
+if (args is [AttackBenchmark.AttackerCommand, var attack, var duration, var token, .. var urls])
+{
+    await AttackBenchmark.AttackAsync(attack, int.Parse(duration), token, urls);
+    return 0;
+}
+
 Options options;
 try
 {
@@ -56,7 +62,7 @@ try
         await using var kubernetes = new KubernetesBenchmark(options);
         Console.WriteLine(await kubernetes.RunAsync(stop.Token));
     }
-    if (options.Tenants > 0)
+    if (options.MeasuresTenants)
         Console.WriteLine(await new TenantBenchmark(options).RunAsync(stop.Token));
     if (options.Endurance > TimeSpan.Zero)
         Console.WriteLine(await new EnduranceBenchmark(options, options.Keys[0]).RunAsync(stop.Token));

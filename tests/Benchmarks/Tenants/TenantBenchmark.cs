@@ -21,6 +21,15 @@ sealed class TenantBenchmark(Options options)
     {
         // Clusters with TLS keep their data in the temporary directory, which may not be on a disk.
         Environment.SetEnvironmentVariable("TMPDIR", Directory.CreateDirectory(options.DirectoryPath).FullName);
+        if (options.Tenants > 0)
+            await MeasureControlPlanesAsync(cancellationToken);
+        if (options.Attacks.Count > 0)
+            await new AttackBenchmark(options, Add).RunAsync(cancellationToken);
+        return table.ToString();
+    }
+
+    async Task MeasureControlPlanesAsync(CancellationToken cancellationToken)
+    {
         var resident = await MeasureIsolationAsync(cancellationToken);
         if (options.Targets.Contains(Product.Etcd))
         {
@@ -29,7 +38,6 @@ sealed class TenantBenchmark(Options options)
         }
         await MeasureIdleAsync(IdleTenantsPerTenant * options.Tenants, cancellationToken);
         await new TenantThroughput(options, Add).RunAsync(cancellationToken);
-        return table.ToString();
     }
 
     void Add(string metric, Goal goal, double value)

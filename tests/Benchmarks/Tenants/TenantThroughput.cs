@@ -41,6 +41,36 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         ];
         using var shared = new Side(cluster.Members, "tenant") { Neighbors = neighbors };
         await CompareAsync("with a quiet neighbor / alone", shared, tenant, cancellationToken, tolerance: 0.1);
+
+        await using var agent = await StartAgentAsync(cluster);
+        using var backedUp = new Side(cluster.Members, "tenant") { Agent = agent };
+        await CompareAsync("with the backup agent / alone", backedUp, tenant, cancellationToken, tolerance: 0.1);
+    }
+
+    /// <summary>Starts an agent, and pauses it after its full backup.</summary>
+    static async Task<MemberProcess> StartAgentAsync(TenantCluster cluster)
+    {
+        // The agent of the follower with the lowest ID is the active one.
+        var statuses = await Task.WhenAll(cluster.Members.Members.Select(member => member.StatusAsync()));
+        var active = statuses
+            .Index()
+            .MinBy(each => (each.Item.Leader == each.Item.Header.MemberId, each.Item.Header.MemberId))
+            .Index;
+        var directory = Path.Combine(cluster.Members[active].DirectoryPath, "agent");
+        var port = Ports.Allocate();
+        string[] flags =
+        [
+            "agent",
+            .. (await cluster.ConnectAsync("root", active)).Flags,
+            $"--location={Directory.CreateDirectory($"{directory}/backups").FullName}",
+            $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
+            $"--listen-metrics-urls=http://127.0.0.1:{port}",
+        ];
+        var agent = new MemberProcess(Product.Store, "agent", directory, port, 0, flags);
+        agent.Start();
+        await agent.WaitForLogAsync("full backup completed", within: TimeSpan.FromMinutes(5));
+        agent.Pause();
+        return agent;
     }
 
     async Task CompareWithBaselineAsync(string program, CancellationToken cancellationToken)
@@ -101,6 +131,9 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         /// <summary>The clients that each write twice a second during a round.</summary>
         public UserClient[] Neighbors { get; init; } = [];
 
+        /// <summary>The agent that runs during a round. It also has to back up the writes of the other side.</summary>
+        public MemberProcess? Agent { get; init; }
+
         TimeSpan Cpu => cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
 
         public async Task<(LoadResult Load, TimeSpan Cpu)> RunAsync(
@@ -110,11 +143,13 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         )
         {
             var (started, cpu, value) = (Stopwatch.GetTimestamp(), Cpu, ControlPlane.Value(ValueBytes));
+            Agent?.Resume();
             var quiet = Task.WhenAll(Neighbors.Select(WriteRarelyAsync));
             var counts = await Task.WhenAll(
                 Enumerable.Range(0, Outstanding).Select(slot => RepeatAsync(client.Kv(slot)))
             );
             var result = (new LoadResult(counts.Sum(), 0, Stopwatch.GetElapsedTime(started), new()), Cpu - cpu);
+            Agent?.Pause();
             await quiet;
             return result;
 

@@ -51,28 +51,6 @@ public sealed class HostileTenantTests(ITestOutputHelper output) : IAsyncLifetim
         Assert.InRange(bystanders.Root.Latency(1), TimeSpan.Zero, TimeSpan.FromSeconds(2));
     }
 
-    /// <summary>The output has the latencies under each attack.</summary>
-    [Fact]
-    [Soak(Shard.HostileTenants)]
-    public async Task Another_tenant_is_served_under_each_attack()
-    {
-        var random = new Random(Seeds.One());
-        var tenant = (await CreateAttackersAsync(1))[0];
-        foreach (var (name, attack) in HostileTenant.Attacks.Prepend(("no attack", _ => Task.CompletedTask)))
-        {
-            var bystanders = new Bystanders(cluster);
-            var attacks = new Outcomes();
-            using var end = new CancellationTokenSource(AttackTime);
-            await Task.WhenAll(
-                bystanders.RunAsync(end.Token),
-                attack(new HostileTenant(tenant, random, attacks, end.Token))
-            );
-            output.WriteLine($"## {name}\n{bystanders}\nattacker: {attacks}");
-            AssertServed(bystanders);
-            await new HostileTenant(tenant, random, attacks, Token).DeleteAllAsync();
-        }
-    }
-
     static async Task AttackAsync(UserClient[] members, Random random, Outcomes outcomes, CancellationToken end)
     {
         while (!end.IsCancellationRequested)

@@ -61,6 +61,10 @@ public sealed class UserClient : IDisposable
 
     public void Dispose() => channel.Dispose();
 
+    /// <summary>Connects without TLS, with a token that another process has obtained.</summary>
+    public static UserClient FromToken(string url, string token) =>
+        new(user: "", GrpcChannel.ForAddress(url, new() { MaxReceiveMessageSize = null }), token, flags: []);
+
     internal static async Task<UserClient> ConnectAsync(
         MemberProcess member,
         string user,

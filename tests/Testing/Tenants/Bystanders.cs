@@ -1,19 +1,22 @@
 using Grpc.Core;
+using Testing.State;
 
-namespace Chaos.Tests;
+namespace Testing;
 
 /// <summary>A well-behaved tenant and an administrator, each of which uses every member.</summary>
-sealed class Bystanders(TenantCluster cluster)
+public sealed class Bystanders(TenantCluster cluster)
 {
     public const string TenantName = "shop";
 
-    /// <summary>The tenant's small reads and writes, with their events.</summary>
+    /// <summary>The tenant's small reads and writes.</summary>
     public Outcomes Light { get; } = new();
 
     /// <summary>The tenant's large values, leases and compactions.</summary>
     public Outcomes Occasional { get; } = new();
 
     public Outcomes Root { get; } = new();
+
+    public int Errors => new[] { Light, Occasional, Root }.Sum(outcomes => outcomes.Errors.Values.Sum());
 
     static CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(30));
 

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Grpc.Core;
 
-namespace Chaos.Tests;
+namespace Testing;
 
 /// <summary>The errors and latencies of one kind of request. This class is thread-safe.</summary>
-sealed class Outcomes
+public sealed class Outcomes
 {
     readonly ConcurrentQueue<TimeSpan> latencies = [];
 

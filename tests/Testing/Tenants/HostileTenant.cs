@@ -1,14 +1,21 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Store.Protocol.Etcdserverpb;
 using Store.State.Keyspaces;
+using Testing.State;
 using static Testing.State.Operations;
 
-namespace Chaos.Tests;
+namespace Testing;
 
 /// <summary>
 /// A tenant with default limits that sends requests at their extremes to all members, until it is stopped.
 /// </summary>
-sealed class HostileTenant(IReadOnlyList<UserClient> members, Random random, Outcomes outcomes, CancellationToken stop)
+public sealed class HostileTenant(
+    IReadOnlyList<UserClient> members,
+    Random random,
+    Outcomes outcomes,
+    CancellationToken stop
+)
 {
     const int MaxOperations = 2_000;
 
