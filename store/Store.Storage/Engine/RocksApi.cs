@@ -50,6 +50,9 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_block_based_options_set_block_size(nint tableOptions, nuint bytes);
 
     [LibraryImport(Library)]
+    internal static partial void rocksdb_block_based_options_set_block_size_deviation(nint tableOptions, int percent);
+
+    [LibraryImport(Library)]
     internal static partial void rocksdb_block_based_options_set_block_cache(nint tableOptions, nint cache);
 
     [LibraryImport(Library)]
@@ -65,7 +68,19 @@ static unsafe partial class RocksApi
     );
 
     [LibraryImport(Library)]
-    internal static partial nint rocksdb_cache_create_lru(nuint bytes);
+    internal static partial nint rocksdb_lru_cache_options_create();
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_lru_cache_options_set_capacity(nint options, nuint bytes);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_lru_cache_options_set_num_shard_bits(nint options, int bits);
+
+    [LibraryImport(Library)]
+    internal static partial void rocksdb_lru_cache_options_destroy(nint options);
+
+    [LibraryImport(Library)]
+    internal static partial nint rocksdb_cache_create_lru_opts(nint options);
 
     [LibraryImport(Library)]
     internal static partial void rocksdb_cache_destroy(nint cache);

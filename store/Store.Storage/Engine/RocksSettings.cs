@@ -15,6 +15,17 @@ sealed class RocksSettings : IDisposable
     const string Lz4 = "kLZ4Compression";
 
     /// <summary>
+    /// The percentage of a block that may stay empty if the next row does not fit. By default, a large row joins the
+    /// small ones before it, and reading one of those then takes a hundred times longer than its cost suggests.
+    /// </summary>
+    const int BlockSizeDeviation = 99;
+
+    /// <summary>
+    /// A block that exceeds its shard is not cached, although many lookups may have to pass through it.
+    /// </summary>
+    const long MinCacheShardBytes = 8 << 20;
+
+    /// <summary>
     /// The column family names: RocksDB's mandatory default family, which stays empty, and one family per
     /// <see cref="Table"/>. The names are persisted and must not change.
     /// </summary>
@@ -29,7 +40,7 @@ sealed class RocksSettings : IDisposable
     {
         this.layout = layout;
         var memtableBytes = Math.Min(options.MemtableBytes, layout.MemtableBytes);
-        cache = rocksdb_cache_create_lru((nuint)options.BlockCacheBytes);
+        cache = CreateCache(options.BlockCacheBytes);
         Database = Parse(
             $"""
             create_if_missing=true;
@@ -56,7 +67,8 @@ sealed class RocksSettings : IDisposable
         [
             Family(64 << 10, 4 << 10, Uncompressed),
             // Revisions are written in key order, so larger blocks compress better and keep the index small.
-            Family(memtableBytes, 8 << 10, Lz4),
+            // However, the smallest row must fill 1 % of a block (see BlockSizeDeviation).
+            Family(memtableBytes, 6 << 10, Lz4),
             // Each batch rewrites only a few metadata rows, so a memtable of half the usual size is enough: this table
             // never triggers a flush.
             Family(memtableBytes / 2, 4 << 10, Uncompressed),
@@ -67,6 +79,16 @@ sealed class RocksSettings : IDisposable
 
     /// <summary>The column family options, in the order of <see cref="Names"/>.</summary>
     internal nint[] Families { get; }
+
+    static nint CreateCache(long bytes)
+    {
+        var options = rocksdb_lru_cache_options_create();
+        rocksdb_lru_cache_options_set_capacity(options, (nuint)bytes);
+        rocksdb_lru_cache_options_set_num_shard_bits(options, (int)long.Log2(bytes / MinCacheShardBytes));
+        var created = rocksdb_cache_create_lru_opts(options);
+        rocksdb_lru_cache_options_destroy(options);
+        return created;
+    }
 
     nint Family(long memtableBytes, int blockBytes, string compression)
     {
@@ -84,6 +106,7 @@ sealed class RocksSettings : IDisposable
         );
         var table = rocksdb_block_based_options_create();
         rocksdb_block_based_options_set_block_size(table, (nuint)blockBytes);
+        rocksdb_block_based_options_set_block_size_deviation(table, BlockSizeDeviation);
         rocksdb_block_based_options_set_block_cache(table, cache);
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
         rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);

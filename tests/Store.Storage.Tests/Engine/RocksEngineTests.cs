@@ -44,6 +44,32 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
+    public void Reading_the_smallest_rows_does_not_read_their_large_neighbors()
+    {
+        const int SmallestRowBytes = 33;
+        var keys = Enumerable.Range(0, 10).Select(number => Bytes($"{number:d12}")).Chunk(2).ToList();
+        using var engine = Open();
+        var batch = new EngineBatch();
+        foreach (var pair in keys)
+        {
+            batch.Put(Table.Revisions, pair[0], new byte[SmallestRowBytes]);
+            batch.Put(Table.Revisions, pair[1], System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20));
+        }
+        engine.Write(batch);
+        engine.Flush();
+
+        var before = ReadBytes();
+        keys.ForEach(pair => engine.Get(Table.Revisions, pair[0]));
+        Assert.InRange(ReadBytes() - before, 1, 500_000);
+
+        static long ReadBytes() =>
+            long.Parse(
+                File.ReadLines("/proc/thread-self/io").First()["rchar:".Length..],
+                System.Globalization.CultureInfo.InvariantCulture
+            );
+    }
+
+    [Fact]
     public void A_batch_applies_its_operations_in_order()
     {
         using var engine = Open();
