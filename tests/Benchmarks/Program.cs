@@ -8,9 +8,9 @@ if (args is ["attack", var port, var seconds, .. var kinds])
     return 0;
 }
 
-if (args is [AttackBenchmark.AttackerCommand, var attack, var duration, var token, .. var urls])
+if (args is [Attackers.Command, var attackers])
 {
-    await AttackBenchmark.AttackAsync(attack, int.Parse(duration), token, urls);
+    Console.Write(await Attackers.MainAsync(attackers));
     return 0;
 }
 

@@ -496,6 +496,8 @@ sealed class SimMember(World world, NodeId id)
             if (world.Options.Tenants)
                 TenantWorkload.Authenticate(command);
             Replica.State.PrepareProposal(command, LeaseId.None);
+            if (command.RequestId % 4 == 0)
+                command.Turn = new() { Tenant = (uint)(command.RequestId % 3), Cost = 200_000 };
             Replica.Propose(command);
         });
 }

@@ -1,13 +1,11 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Api.Watches;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.V3electionpb;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
-using Store.State.Mvcc;
 
 namespace Store.Api.Concurrency;
 
@@ -50,29 +48,25 @@ public sealed class ElectionObservers(LockQueue queue, INode node, MemberIdentit
         {
             found.Release();
         }
-        if (await NextAsync(name, seen + 1, call.Aborted) is not { } put)
-            return null;
-        using var permit = await ReserveAsync(put, call);
-        return await SendAndWatchAsync(KeyValue.Parser.ParseFrom(put.KeyValue.Span), seen, call);
+        return await SendFirstCandidateAsync(name, seen, call);
     }
 
     async Task<InternalWatch> SendAndWatchAsync(KeyValue leader, long seen, RpcCall call)
     {
         seen = Math.Max(seen, leader.ModRevision);
         await SendAsync(leader, seen, call);
-        return queue.WatchKey(leader.Key, seen + 1);
+        return queue.WatchKey(leader.Key, seen + 1, call);
     }
 
-    /// <summary>Waits for the first candidate in an empty queue.</summary>
-    async Task<StoredEvent?> NextAsync(ByteString name, long start, CancellationToken cancellationToken)
+    /// <summary>Waits for the first candidate in an empty queue, and sends it.</summary>
+    async Task<InternalWatch?> SendFirstCandidateAsync(ByteString name, long seen, RpcCall call)
     {
-        using var watch = queue.WatchQueue(name, start);
-        while (await watch.NextAsync(cancellationToken) is { } events)
+        using var watch = queue.WatchQueue(name, seen + 1, call);
+        while (await watch.NextAsync(call.Aborted) is { } events)
         {
             if (events.FirstOrDefault(e => !e.IsDelete) is { } put)
-                return put;
+                return await SendAndWatchAsync(KeyValue.Parser.ParseFrom(put.KeyValue.Span), seen, call);
         }
-
         return null;
     }
 
@@ -85,21 +79,12 @@ public sealed class ElectionObservers(LockQueue queue, INode node, MemberIdentit
             {
                 if (change.IsDelete)
                     return;
-                using var permit = await ReserveAsync(change, call);
+
                 var proclaimed = KeyValue.Parser.ParseFrom(change.KeyValue.Span);
                 await SendAsync(proclaimed, proclaimed.ModRevision, call);
             }
         }
     }
-
-    /// <summary>
-    /// Reserves memory for sending an event. A large value is held in memory twice, once in the message and once in the
-    /// response buffer.
-    /// </summary>
-    ValueTask<FairLimiter.Permit> ReserveAsync(StoredEvent change, RpcCall call) =>
-        change.KeyValue.Length <= WatchOutput.SmallEventBytes
-            ? default
-            : call.AcquireAsync(flow.Bytes.Events, 2L * change.KeyValue.Length);
 
     /// <summary>Sends a copy, because the stream translates a tenant's keys in place.</summary>
     Task SendAsync(KeyValue leader, long revision, RpcCall call)

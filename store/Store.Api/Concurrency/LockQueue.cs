@@ -155,10 +155,11 @@ public sealed class LockQueue(
     }
 
     /// <summary>Watches a single key, starting at the given revision.</summary>
-    public InternalWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Create(key.Span, []));
+    public InternalWatch WatchKey(ByteString key, long start, RpcCall call) =>
+        new(feed, flow, call, start, WatchRange.Create(key.Span, []));
 
-    public InternalWatch WatchQueue(ByteString name, long start) =>
-        new(feed, start, WatchRange.Create(Prefix(name).Span, PrefixEnd(name).Span));
+    public InternalWatch WatchQueue(ByteString name, long start, RpcCall call) =>
+        new(feed, flow, call, start, WatchRange.Create(Prefix(name).Span, PrefixEnd(name).Span));
 
     /// <summary>
     /// Waits until either key is deleted. Returns an error result if the caller loses access to its own key.
@@ -168,6 +169,8 @@ public sealed class LockQueue(
         var required = RequiredAccess.Restore(own, ByteString.Empty);
         using var watch = new InternalWatch(
             feed,
+            flow,
+            call,
             start,
             WatchRange.Create(predecessor.Span, []),
             WatchRange.Create(own.Span, [])
@@ -216,9 +219,7 @@ public sealed class LockQueue(
             call,
             isDequeue ? CancellationToken.None : call.Aborted
         );
-        return await access.RunAsync(call, RequiredAccess.For(request), () =>
-            kv.ValidateTxn(request) is { Failed: true } invalid ? new(invalid) : kv.TxnAsync(request, call)
-        );
+        return await access.RunAsync(call, RequiredAccess.For(request), () => kv.RunStepAsync(request, call));
     }
 
     /// <summary>

@@ -7,6 +7,7 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
+using Store.State.Quotas;
 using Store.State.Replicas;
 using Store.State.Requests;
 using Store.State.Views;
@@ -66,16 +67,17 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         var bytes = EstimateBytes(request);
         FairLimiter.Permit permit = default;
         // A streamed response needs no reservation, so a range does not wait for memory that others hold.
-        if (bytes > MaxBufferedBytes || (bytes > 0 && !memory.TryAcquire(call.Client, bytes, call.Http, out permit)))
+        if (bytes > MaxBufferedBytes || (bytes > 0 && !memory.TryAcquire(call.Client, bytes, call, out permit)))
             return await StreamRangeAsync(request, call);
         // The response takes ownership of the permit. If no response is created, including when the read throws, the
         // permit must be released here or it would leak.
         var hasResponse = false;
         try
         {
-            using var scanPermit = RequestValidation.RequiresFullScan(request)
-                ? await AcquireScanAsync(flow, node.View, request, call)
-                : default;
+            using var scanPermit =
+                RequestValidation.RequiresFullScan(request) || CountsOldKeys(request)
+                    ? await AcquireScanAsync(flow, node.View, request, call)
+                    : default;
             var result = node.View.Range(request, Math.Max(SmallResponseBytes, 4 * bytes));
             if (result.Error == StoreError.None)
             {
@@ -94,6 +96,10 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         // The values are larger than estimated, or the keys have just been locked. A streamed response handles both.
         return await StreamRangeAsync(request, call);
     }
+
+    /// <summary>The index has key counts only for the current revision.</summary>
+    bool CountsOldKeys(RangeRequest request) =>
+        request.Revision > 0 && node.View.CountKeysInRange(request) > MaxKeysScannedWithoutPermit;
 
     /// <summary>
     /// Streams a large range. Rows are read as the response is written, instead of being buffered first.
@@ -162,8 +168,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// </summary>
     public StoreError LimitTxnParts(ReadOnlySequence<byte> request, RpcCall call)
     {
-        var maxParts = TxnOperationCount.MaxCount(options.MaxTxnOperations);
-        var parts = TxnOperationCount.Count(request, maxParts);
+        var maxParts = ElementCount.MaxCount(options.MaxTxnOperations);
+        var parts = call.Elements = ElementCount.Count(TxnRequest.Descriptor, request, maxParts);
         return parts > maxParts ? StoreError.TooManyOperations
             : parts > FreeTxnParts && !call.TryCharge(parts * TxnPartBytes) ? StoreError.TooManyRequests
             : StoreError.None;
@@ -175,24 +181,30 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// <remarks>
     /// A compare-and-swap whose comparison already fails also bypasses the Raft log. If the latest local state selects
     /// a branch without writes, the transaction runs as a linearizable read. The transaction is proposed only if the
-    /// selected branch writes, and its comparisons are evaluated again when it is applied. There are two exceptions in
-    /// which every transaction that could write is proposed. The first is an authenticated user, whose read permissions
-    /// must be checked against the same state that is read. The second is an active NOSPACE alarm, which must reject
-    /// every transaction that could write.
+    /// selected branch writes, and its comparisons are evaluated again when it is applied. Apart from long scans, there
+    /// are two exceptions in which every transaction that could write is proposed. The first is an authenticated user,
+    /// whose read permissions must be checked against the same state that is read. The second is an active NOSPACE
+    /// alarm, which must reject every transaction that could write.
     /// </remarks>
-    public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
+    public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call) => TxnAsync(request, call.Cost, call);
+
+    /// <summary>Executes a transaction that the pipeline has not seen, such as a step of a lock.</summary>
+    internal async ValueTask<RpcResult> RunStepAsync(TxnRequest request, RpcCall call) =>
+        ValidateTxn(request) is { Failed: true } invalid
+            ? invalid
+            : await TxnAsync(request, await node.EstimateAsync(request, call, flow), call);
+
+    ValueTask<RpcResult> TxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
         KvMetrics.Txns.Add();
-        // The steps of a lock or an election are transactions that the pipeline has not seen.
-        var cost = ReferenceEquals(request, call.Request) ? call.Cost : node.View.EstimateCost(request, memory.Budget);
-        return IsCheap(cost) ? RunTxnAsync(request, call) : RunExpensiveTxnAsync(cost, request, call);
+        return IsCheap(cost) ? RunTxnAsync(request, cost, call) : RunExpensiveTxnAsync(cost, request, call);
     }
 
     ValueTask<RpcResult> RunExpensiveTxnAsync(CommandCost cost, TxnRequest request, RpcCall call) =>
-        RunExpensiveAsync(cost, call, () => RunTxnAsync(request, call));
+        RunExpensiveAsync(cost, call, () => RunTxnAsync(request, cost, call));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, RpcCall call)
+    async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
         var isReadOnly = RequestValidation.IsReadOnly(request);
         if (
@@ -200,6 +212,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             || (
                 call.Credentials.IsAnonymous
                 && node.View.Cluster is { IsFull: false, IsCorrupt: false }
+                && cost.KeyVisits <= MaxKeysScannedWithoutPermit
                 && !node.View.WouldWrite(request)
             )
         )
@@ -207,13 +220,13 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             var ready = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
             if (ready != StoreError.None)
                 return ready;
-            var read = node.View.Txn(request, memory.Budget);
+            var read = await ReadAsync(request, cost, call);
             // A read is not charged as a write, so it must wait for its keys here instead of in the log.
             while (read is null && isReadOnly)
             {
-                if (await WaitUntilUnlockedAsync(request, call) is not { } unlocked)
+                if (await WaitUntilUnlockedAsync(request, call) is null)
                     return StoreError.Timeout;
-                read = unlocked.Txn(request, memory.Budget);
+                read = await ReadAsync(request, cost, call);
             }
             if (read is not null)
             {
@@ -224,7 +237,14 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             }
         }
 
-        return await node.ProposeAsync(new() { Txn = request }, call, identity);
+        return await ProposeAsync(new() { Txn = request }, cost, call);
+    }
+
+    async ValueTask<TxnResult?> ReadAsync(TxnRequest request, CommandCost cost, RpcCall call)
+    {
+        using var permit =
+            cost.KeyVisits > MaxKeysScannedWithoutPermit ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
+        return node.View.Txn(request, memory.Budget);
     }
 
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
@@ -245,31 +265,34 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         return response;
     }
 
-    /// <summary>Returns whether a command is cheap enough, in memory and time, to run without a permit.</summary>
+    /// <summary>Returns whether a command is within the limits and needs no memory permit.</summary>
     bool IsCheap(CommandCost cost) =>
         cost.ResponseCost <= Math.Min(SmallResponseBytes, memory.Budget / 256)
-        && cost.Deletions <= maxDeletedKeys
-        && cost.KeyVisits <= MaxKeysScannedWithoutPermit;
+        && cost.Check(memory.Budget, maxDeletedKeys) == StoreError.None;
 
     ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call) =>
-        IsCheap(call.Cost) ? node.ProposeAsync(command, call, identity) : ProposeExpensiveAsync(command, call);
+        IsCheap(call.Cost) ? ProposeAsync(command, call.Cost, call) : ProposeExpensiveAsync(command, call);
 
     ValueTask<RpcResult> ProposeExpensiveAsync(Command command, RpcCall call) =>
-        RunExpensiveAsync(call.Cost, call, () => node.ProposeAsync(command, call, identity));
+        RunExpensiveAsync(call.Cost, call, () => ProposeAsync(command, call.Cost, call));
+
+    ValueTask<RpcResult> ProposeAsync(Command command, CommandCost cost, RpcCall call)
+    {
+        command.Turn = flow.Scheduler.TurnFor(
+            call.Share,
+            Math.Max(call.WriteBytes, WriteCost.OfVisits(cost.KeyVisits))
+        );
+        return node.ProposeAsync(command, call, identity);
+    }
 
     /// <summary>
     /// Runs an expensive command, which holds a memory permit until its response is sent. The state machine enforces
     /// the limits, so rejecting the command here only saves its log entry.
     /// </summary>
-    async ValueTask<RpcResult> RunExpensiveAsync(CommandCost cost, RpcCall call, Func<ValueTask<RpcResult>> run)
-    {
-        if (cost.Check(memory.Budget, maxDeletedKeys) is not StoreError.None and var excess)
-            return excess;
-        // Scanning keys blocks all other writes. A transaction is charged the same fraction of the memory budget as it
-        // uses of the scan limit, so that transactions at the limit run one at a time.
-        var scanCost = memory.Budget * cost.KeyVisits / CommandCost.MaxKeyVisits;
-        return await call.WithMemoryAsync(memory, Math.Max(cost.ResponseCost, scanCost), run);
-    }
+    ValueTask<RpcResult> RunExpensiveAsync(CommandCost cost, RpcCall call, Func<ValueTask<RpcResult>> run) =>
+        cost.Check(memory.Budget, maxDeletedKeys) is not StoreError.None and var excess
+            ? new(excess)
+            : call.WithMemoryAsync(memory, cost.ResponseCost, run);
 
     ValueTask<StateView?> WaitUntilUnlockedAsync(RangeRequest request, RpcCall call) =>
         node.UnlockedViewAsync(view => view.IsLocked(request), call.Aborted);

@@ -52,13 +52,11 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
     }
 
     /// <summary>
-    /// Measuring old rows loads their values, which the size of a chunk bounds only if they are sent.
+    /// At an old revision, a chunk can skip any number of newer keys, and loads values to measure them.
     /// </summary>
     async ValueTask<RangeChunk?> NextAsync(RangeChunks chunks, RangeRequest request, RpcCall call)
     {
-        using var permit = request is { Revision: > 0, KeysOnly: true }
-            ? await call.AcquireAsync(flow.Scheduler.Scans)
-            : default;
+        using var permit = request.Revision > 0 ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
         return chunks.Next();
     }
 

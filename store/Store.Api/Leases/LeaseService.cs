@@ -9,6 +9,7 @@ using Store.State;
 using Store.State.Keyspaces;
 using Store.State.Leases;
 using Store.State.Mvcc;
+using Store.State.Quotas;
 using Store.State.Views;
 
 namespace Store.Api.Leases;
@@ -17,7 +18,7 @@ namespace Store.Api.Leases;
 /// Implements <c>etcdserverpb.Lease</c>. Grants and revocations are replicated through the Raft log, and only the
 /// leader tracks the remaining TTL.
 /// </summary>
-public sealed class LeaseService(MemberIdentity identity, INode node, FairLimiter memory)
+public sealed class LeaseService(MemberIdentity identity, INode node, FlowController flow)
 {
     /// <summary>
     /// The maximum number of keys or leases to read from the replica loop at a time. All writes are blocked during each
@@ -28,6 +29,8 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
     /// <summary>The memory overhead of each key or lease in a response, in bytes.</summary>
     const long RowOverheadBytes = 100;
 
+    readonly FairLimiter memory = flow.Bytes.Responses;
+
     public ValueTask<RpcResult> GrantAsync(LeaseGrantRequest request, RpcCall call)
     {
         // Generate the lease ID before proposing, because every member must apply the same ID. As in etcd, the ID is
@@ -37,8 +40,14 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
         return node.ProposeAsync(new() { LeaseGrant = request }, call, identity);
     }
 
-    public ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
-        node.ProposeAsync(new() { LeaseRevoke = request }, call, identity);
+    public async ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call)
+    {
+        var keys = call.Share is null
+            ? 0
+            : await node.ReadLeasesAsync(leases => leases.Find(new(request.ID))?.KeyCount ?? 0);
+        var turn = flow.Scheduler.TurnFor(call.Share, WriteCost.OfDeletions(keys));
+        return await node.ProposeAsync(new() { LeaseRevoke = request, Turn = turn }, call, identity);
+    }
 
     /// <summary>Each request renews one lease. A lease that does not exist is reported with TTL 0.</summary>
     public async Task KeepAliveAsync(RequestStream<LeaseKeepAliveRequest> requests, RpcCall call)

@@ -90,7 +90,7 @@ public sealed class RestoreWriter(
             await context.ReserveAsync(plan.Bytes);
             // The request is tiny, so the tenant's write rate is charged with the work that it causes.
             context.Call.Share?.Additions.Charge(plan.Examined.Bytes + plan.Examined.Keys * ChangeOverheadBytes);
-            if (restore.PlannedRevision == 0)
+            if (restore.PlannedRevision == 0 || restore.PlannedRevision > context.Revision.Value)
                 restore.PlannedRevision = context.Revision.Value;
             var command = new Command { Restore = restore };
             var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.For(restore));

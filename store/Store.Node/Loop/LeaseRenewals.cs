@@ -54,7 +54,8 @@ sealed class LeaseRenewals(Replica replica)
         foreach (var request in renewals)
         {
             var renewal = replica.RenewLease(request.Id);
-            if (renewal.IsPending)
+            // Waiting for a revocation here would occupy the peer's connection, so the client's member retries.
+            if (renewal is { IsPending: true, Error: StoreError.None })
             {
                 awaitingApply.Add(request);
                 continue;

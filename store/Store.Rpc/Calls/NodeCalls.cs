@@ -3,10 +3,12 @@ using Google.Protobuf;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
+using Store.Rpc.FlowControl;
 using Store.Rpc.SlowLog;
 using Store.State;
 using Store.State.Quotas;
 using Store.State.Replicas;
+using Store.State.Requests;
 
 namespace Store.Rpc.Calls;
 
@@ -15,8 +17,24 @@ namespace Store.Rpc.Calls;
 /// </summary>
 public static class NodeCalls
 {
+    /// <summary>The limits of an estimate that takes about a millisecond.</summary>
+    const long QuickResponseBytes = 4 << 20,
+        QuickKeyVisits = 30_000;
+
     extension(INode node)
     {
+        /// <summary>
+        /// Estimates the cost of a request. For an expensive one this is a scan, which must take turns.
+        /// </summary>
+        public async ValueTask<CommandCost> EstimateAsync(IMessage? request, RpcCall call, FlowController flow)
+        {
+            var cost = node.View.EstimateCost(request, QuickResponseBytes, QuickKeyVisits);
+            if (cost is { ResponseCost: <= QuickResponseBytes, KeyVisits: <= QuickKeyVisits })
+                return cost;
+            using var permit = await call.AcquireAsync(flow.Scheduler.Scans);
+            return node.View.EstimateCost(request, flow.Bytes.Responses.Budget);
+        }
+
         /// <summary>
         /// Proposes a command with the caller's identity attached, so that the state machine can check the permission
         /// again.
@@ -37,8 +55,10 @@ public static class NodeCalls
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         public async ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call, MemberIdentity identity)
         {
+            call.IsProposing = true;
             var reply = await node.ProposeAsync(command, call);
-            call.Share?.Additions.Charge(WriteCost.OfExcess(reply.Result?.KeyVisits ?? 0, call.Cost));
+            call.IsProposing = false;
+            call.Share?.Additions.Charge(WriteCost.OfVisits((reply.Result?.KeyVisits ?? 0) - call.Cost.KeyVisits));
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)

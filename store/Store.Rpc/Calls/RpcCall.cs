@@ -15,9 +15,10 @@ namespace Store.Rpc.Calls;
 /// <summary>
 /// The state of one call, for any call type and transport. The pipeline stages populate it, and handlers read it.
 /// </summary>
-public sealed class RpcCall(HttpContext http, RpcMethod method)
+public sealed class RpcCall(HttpContext http, RpcMethod method) : IPreemptible
 {
     long chargedBytes;
+    long requestCharge;
     long windowBytes;
 
     public HttpContext Http => http;
@@ -26,6 +27,9 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
 
     /// <summary>Whether the JSON gateway created this call from an HTTP request.</summary>
     public bool IsViaGateway { get; init; }
+
+    /// <summary>The memory of unusually large headers, in bytes.</summary>
+    public long HeaderBytes { get; init; }
 
     /// <summary>The stream of a streaming call, or <c>null</c> for a unary call.</summary>
     public RpcStream? Stream { get; set; }
@@ -87,6 +91,11 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     public long RequestBytes { get; set; }
 
     /// <summary>
+    /// The number of comparisons and operations of a transaction, as <c>ElementCount</c> counts them.
+    /// </summary>
+    public long Elements { get; set; }
+
+    /// <summary>
     /// The deadline and memory reservation of the current request. It is <c>null</c> unless the request was compressed
     /// or arrived in several reads.
     /// </summary>
@@ -101,8 +110,10 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The permit from the request limiter, if the call has acquired a permit.</summary>
     public FairLimiter.Permit? Permit { get; set; }
 
-    /// <summary>Completed when the call no longer needs its permit of <see cref="Scheduler.LargeWrites"/>.</summary>
-    public TaskCompletionSource? LargeWriteEnded { get; set; }
+    /// <summary>The total <c>WriteCost</c> of a tenant's current request, in bytes.</summary>
+    public long WriteBytes { get; set; }
+
+    public bool IsProposing { get; set; }
 
     /// <summary>The estimated cost of the current request.</summary>
     public CommandCost Cost { get; set; }
@@ -129,7 +140,16 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
         chargedBytes += bytes;
     }
 
+    /// <summary>Replaces the charge for the current request.</summary>
+    public void ChargeRequest(long bytes)
+    {
+        Charge(bytes - requestCharge);
+        requestCharge = bytes;
+    }
+
     public void ReleaseCharges() => Charge(-chargedBytes);
+
+    void IPreemptible.Abort() => http.Abort();
 
     /// <summary>
     /// Reserves buffer memory for the current request message, unless it is already reserved. Returns <c>false</c> if
@@ -156,7 +176,7 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
         CancellationToken? cancellationToken = null
     )
     {
-        var permit = limiter.AcquireAsync(Client, cost, http, cancellationToken ?? Aborted);
+        var permit = limiter.AcquireAsync(Client, cost, this, cancellationToken ?? Aborted);
         return Trace?.RecordWaitAsync(permit) ?? permit;
     }
 

@@ -20,8 +20,8 @@ public sealed class Client(string name)
 
     public bool IsTenant { get; init; }
 
-    /// <summary>Whether the client is a user or a certificate outside all tenants.</summary>
-    public bool IsAuthenticated { get; init; }
+    /// <summary>The user that the client's token or certificate names, if any.</summary>
+    public string? User { get; init; }
 
     /// <summary>
     /// The number of requests that have been read from connections and are still waiting for a thread.

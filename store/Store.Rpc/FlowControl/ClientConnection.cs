@@ -66,8 +66,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
     Client Peer =>
         peer ??= CertificateName is { Length: > 0 } name
-            ? clients.GetOrAdd("certificate " + name, isAuthenticated: true)
-            : clients.GetOrAdd(AddressOf(connection), isAuthenticated: false);
+            ? clients.GetOrAdd("certificate " + name, user: name)
+            : clients.GetOrAdd(AddressOf(connection), user: null);
 
     /// <summary>The name is ignored on a tenant's endpoint, because the tenant's CA can issue any name.</summary>
     string? CertificateName =>
@@ -235,7 +235,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     public void SetAuthenticatedUser(string token, string user)
     {
         if (known?.Token != token)
-            known = new(token, clients.GetOrAdd("user " + user, isAuthenticated: true));
+            known = new(token, clients.GetOrAdd("user " + user, user));
     }
 
     static string AddressOf(ConnectionContext connection)

@@ -41,6 +41,9 @@ public sealed class ClientMemory(long maxBytes)
     /// <summary>The memory held by open connections, which can be reclaimed by closing them.</summary>
     long openBytes;
 
+    /// <summary>The number of clients that are charged for any memory.</summary>
+    int holders;
+
     public long Bytes => Volatile.Read(ref bytes);
 
     public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(maxBytes / 8, 32 << 20));
@@ -73,7 +76,9 @@ public sealed class ClientMemory(long maxBytes)
     {
         var used = client.ChargedBytes - ignoredBytes;
         var free = SharedBytes - Bytes + ignoredBytes;
-        return used < GuaranteedBytes || used < (int)use * free;
+        // A client gets this share even if the others have left nothing. The largest of them then loses a connection.
+        var share = SharedBytes / 2 / (Volatile.Read(ref holders) + 1);
+        return used < Math.Max(GuaranteedBytes, share) || used < (int)use * free;
     }
 
     /// <summary>
@@ -106,7 +111,9 @@ public sealed class ClientMemory(long maxBytes)
 
     void Replace(Client client, ConnectionUsage old, ConnectionUsage current)
     {
+        var before = client.ChargedBytes;
         client.ChargedBytes += current.Bytes - old.Bytes;
+        holders += Math.Sign(client.ChargedBytes) - Math.Sign(before);
         client.UnreservedBytes += current.UnreservedBytes - old.UnreservedBytes;
         openBytes += current.OpenBytes - old.OpenBytes;
         Volatile.Write(ref bytes, bytes + current.Bytes - old.Bytes);

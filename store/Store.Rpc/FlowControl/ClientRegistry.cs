@@ -33,14 +33,10 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
     /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
     public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
 
-    public Client GetOrAdd(string name, bool isAuthenticated)
+    public Client GetOrAdd(string name, string? user)
     {
         EvictIfDue();
-        var client = clients.GetOrAdd(
-            name,
-            static (name, known) => new(name) { IsAuthenticated = known },
-            isAuthenticated
-        );
+        var client = clients.GetOrAdd(name, static (name, user) => new(name) { User = user }, user);
         client.LastSeenTimestamp = time.GetTimestamp();
         return client;
     }

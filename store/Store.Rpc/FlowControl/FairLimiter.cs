@@ -20,6 +20,9 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     /// <summary>Selects the clients that are subject to <see cref="Preemption"/>, if any.</summary>
     public Func<Client, bool>? Preempts { get; init; }
 
+    /// <summary>Whether each millisecond for which a permit is held delays its client like one more request.</summary>
+    public bool ChargesTime { get; init; }
+
     /// <summary>The maximum capacity that one client can hold.</summary>
     public long Budget => limits.PerClient;
 
@@ -78,7 +81,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     public ValueTask<Permit> AcquireAsync(
         Client client,
         long cost,
-        HttpContext? request,
+        IPreemptible? request,
         CancellationToken cancellationToken
     )
     {
@@ -87,7 +90,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     }
 
     /// <summary>Like <see cref="TryAcquire(Client, long, out Permit)"/>, but subject to preemption.</summary>
-    public bool TryAcquire(Client client, long cost, HttpContext request, out Permit permit)
+    public bool TryAcquire(Client client, long cost, IPreemptible request, out Permit permit)
     {
         if (!TryAcquire(client, cost, out permit))
             return false;
@@ -99,13 +102,13 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     /// <summary>A single seat is not worth taking back, because every client is guaranteed one.</summary>
     bool IsPreemptible(Client client, long cost) => cost > 1 && Preempts?.Invoke(client) == true;
 
-    async ValueTask<Permit> RegisterAsync(ValueTask<Permit> permit, HttpContext request) =>
+    async ValueTask<Permit> RegisterAsync(ValueTask<Permit> permit, IPreemptible request) =>
         Register(await permit, request);
 
-    Permit Register(Permit permit, HttpContext request)
+    Permit Register(Permit permit, IPreemptible request)
     {
         lock (gate)
-            return permit with { Holder = preemption.Add(permit.Share, permit.Cost, request.Abort) };
+            return permit with { Holder = preemption.Add(permit.Share, permit.Cost, request) };
     }
 
     async Task<Permit> WaitAsync(Waiter waiter, CancellationToken cancellationToken)
@@ -135,13 +138,15 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         ((Waiter)node.Value).Resume(granted: false);
     }
 
+    long Milliseconds => ChargesTime ? (long)time.GetElapsedTime(0).TotalMilliseconds : 0;
+
     void Release(in Permit permit)
     {
         lock (gate)
         {
             if (permit.Holder is { } holder)
                 preemption.Remove(holder);
-            queue.Release(permit.Share, permit.Cost);
+            queue.Release(permit.Share, permit.Cost, Milliseconds - permit.GrantedAt);
             GrantWaiting();
         }
     }
@@ -177,9 +182,13 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     /// </summary>
     public readonly struct Permit(FairLimiter limiter, FairShare share, long cost) : IDisposable
     {
+        readonly FairLimiter limiter = limiter;
+
         internal FairShare Share => share;
 
         internal long Cost => cost;
+
+        internal long GrantedAt { get; } = limiter.Milliseconds;
 
         internal LinkedListNode<Preemption.Holder>? Holder { get; init; }
 
@@ -224,8 +233,15 @@ public readonly record struct ClientLimiter(FairLimiter? Limiter, Client? Client
         Limiter?.AcquireAsync(
             Request?.Features.Get<ClientConnection>()?.Share?.Client ?? Client!,
             cost,
-            Request,
+            Request is null ? null : new PreemptibleRequest(Request),
             cancellationToken
         )
         ?? default;
+
+    sealed class PreemptibleRequest(HttpContext http) : IPreemptible
+    {
+        public bool IsProposing => false;
+
+        public void Abort() => http.Abort();
+    }
 }

@@ -7,16 +7,23 @@ namespace Store.Rpc.FlowControl;
 /// </param>
 public readonly record struct FairLimits(long Shared, long Total)
 {
-    /// <summary>The capacity of one client. It can exceed <see cref="Shared"/> only while no other holds any.</summary>
+    /// <summary>The capacity of one client. It exceeds <see cref="Shared"/> only while the others are quiet.</summary>
     public long PerClient { get; init; } = Shared;
 
     /// <summary>Whether a client gets its share even if the others have reached <see cref="Total"/>.</summary>
     public bool GuaranteesShares { get; init; }
+
+    /// <summary>
+    /// The capacity up to which busy clients exceed their shares while light clients are very active.
+    /// </summary>
+    public long Contended { get; init; } = Shared;
+
+    internal long MaxCapacity => Math.Max(Shared, PerClient);
 }
 
 /// <summary>The state of one client in a <see cref="FairQueue"/>. Only the queue modifies it.</summary>
 /// <param name="isTenant">
-/// A tenant never exceeds <see cref="FairLimits.Shared"/> alone, because it would delay the tenants on other members.
+/// A tenant gets at most twice <see cref="FairLimits.Shared"/>, because it would delay the tenants on other members.
 /// </param>
 public sealed class FairShare(bool isTenant = false)
 {
@@ -37,6 +44,9 @@ public sealed class FairShare(bool isTenant = false)
     /// <summary>The virtual time at which the client's first waiting entry is due.</summary>
     internal long DueTime { get; set; }
 
+    /// <summary>The virtual time at which the client has paid for entries that cost more than they held.</summary>
+    internal long PaidAt { get; set; }
+
     internal LinkedList<FairQueueEntry> Queue { get; } = [];
 }
 
@@ -53,12 +63,14 @@ class FairQueueEntry(FairShare share, long cost)
 /// class does not read a clock and is not thread-safe.
 /// </summary>
 /// <remarks>
-/// For example, 128 seats are shared, and client A holds all of them with thousands of requests waiting. Client B's
-/// request starts at once, because B holds less than its share. A gets no further seat until fewer than 128 are in use,
+/// For example, 64 seats are shared, and client A holds all of them with thousands of requests waiting. Client B's
+/// request starts at once, because B holds less than its share. A gets no further seat until fewer than 64 are in use,
 /// so it loses one seat, and only while B's request runs. If B also has a backlog, they take turns.
 /// </remarks>
 sealed class FairQueue(FairLimits limits)
 {
+    const double GrowthPerEntry = 0.125;
+
     readonly SortedSet<FairShare> waiting = new(
         Comparer<FairShare>.Create((a, b) => (a.DueTime, a.Id).CompareTo((b.DueTime, b.Id)))
     );
@@ -70,6 +82,12 @@ sealed class FairQueue(FairLimits limits)
     /// <summary>The number of clients that hold capacity.</summary>
     int holders;
 
+    /// <summary>
+    /// The capacity up to which clients exceed their shares. More gives larger batches at the expense of latency, so
+    /// it grows with each entry of a busy client, and is halved by each entry of a light one.
+    /// </summary>
+    double capacity = limits.MaxCapacity;
+
     public int Waiting { get; private set; }
 
     /// <summary>
@@ -80,6 +98,12 @@ sealed class FairQueue(FairLimits limits)
     /// <summary>The capacity that must be released for <see cref="Blocked"/>.</summary>
     public long Shortage => Blocked is null ? 0 : inUse + Blocked.Cost - limits.Total;
 
+    /// <summary>
+    /// The cheapest entry of the clients that hold the least. It may be waiting behind <see cref="Blocked"/>.
+    /// </summary>
+    public FairQueueEntry? Neediest =>
+        waiting.Select(share => share.Queue.First!.Value).MinBy(entry => (entry.Share.InUse, entry.Cost));
+
     /// <summary>Each holder's share. One more is set aside for the next client.</summary>
     long EqualShare => Math.Max(1, limits.Shared / (holders + 1));
 
@@ -89,7 +113,7 @@ sealed class FairQueue(FairLimits limits)
     /// </summary>
     public bool TryAcquire(FairShare share, long cost)
     {
-        var dueTime = virtualTime + cost;
+        var dueTime = StartTime(share) + cost;
         if (share.Waiting > 0 || !IsEntitled(share, cost) || !Fits(share, cost, dueTime))
             return false;
         Grant(share, cost, dueTime);
@@ -117,7 +141,16 @@ sealed class FairQueue(FairLimits limits)
         return true;
     }
 
-    public void Release(FairShare share, long cost) => Add(share, -cost);
+    /// <param name="debt">What the entry has cost beyond the capacity that it held.</param>
+    public void Release(FairShare share, long cost, long debt = 0)
+    {
+        Add(share, -cost);
+        if (debt == 0)
+            return;
+        share.PaidAt = StartTime(share) + debt;
+        if (waiting.Remove(share))
+            Schedule(share);
+    }
 
     /// <summary>
     /// Grants capacity to the next eligible entry and returns that entry, or returns <c>null</c> if no entry is
@@ -145,8 +178,10 @@ sealed class FairQueue(FairLimits limits)
         return null;
     }
 
+    long StartTime(FairShare share) => Math.Max(virtualTime, share.PaidAt);
+
     long SpareFor(FairShare share) =>
-        inUse == share.InUse && !share.IsTenant ? limits.PerClient : limits.Shared - (inUse - share.InUse);
+        (long)(share.IsTenant ? Math.Min(capacity, 2 * limits.Shared) : capacity) - (inUse - share.InUse);
 
     /// <summary>
     /// An entry may exceed the limit. Otherwise, cheap entries would take all capacity as it is released.
@@ -161,6 +196,9 @@ sealed class FairQueue(FairLimits limits)
     void Grant(FairShare share, long cost, long dueTime)
     {
         virtualTime = Math.Max(virtualTime, dueTime);
+
+        var isLight = share.InUse < EqualShare && inUse - share.InUse >= EqualShare;
+        capacity = Math.Clamp(isLight ? capacity / 2 : capacity + GrowthPerEntry, limits.Contended, limits.MaxCapacity);
         Add(share, cost);
     }
 
@@ -175,7 +213,7 @@ sealed class FairQueue(FairLimits limits)
     {
         if (share.Id == 0)
             share.Id = ++lastShareId;
-        share.DueTime = virtualTime + share.Queue.First!.Value.Cost;
+        share.DueTime = StartTime(share) + share.Queue.First!.Value.Cost;
         waiting.Add(share);
     }
 

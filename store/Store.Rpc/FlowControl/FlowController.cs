@@ -1,4 +1,5 @@
 using Store.Node.Memory;
+using Store.State.Auth;
 
 namespace Store.Rpc.FlowControl;
 
@@ -28,7 +29,7 @@ public sealed class FlowController
             new(new FairLimits(shared, total), time) { Preempts = MayBeTenant };
     }
 
-    public Func<bool> HasTenants { get; init; } = static () => false;
+    public Func<AuthView?> CurrentAuth { get; init; } = static () => null;
 
     public Scheduler Scheduler { get; }
 
@@ -61,8 +62,17 @@ public sealed class FlowController
 
     public SendTimeout SnapshotSendTimeout => SendTimeout with { Limiter = Snapshots };
 
-    /// <summary>A connection's tenant is unknown until its first request has been received completely.</summary>
-    bool MayBeTenant(Client client) => client.IsTenant || (!client.IsAuthenticated && HasTenants());
+    /// <summary>
+    /// A connection joins its tenant only with its first complete call, so every client is suspect unless it is known
+    /// to have a role outside all tenants.
+    /// </summary>
+    bool MayBeTenant(Client client) =>
+        CurrentAuth() is { Tenants.IsInUse: true } auth
+        && (
+            client.User is not { } user
+            || auth.Users.GetValueOrDefault(user) is null or { Roles: [] }
+            || auth.TenantOf(user) is not null
+        );
 }
 
 /// <summary>

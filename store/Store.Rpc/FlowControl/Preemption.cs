@@ -16,8 +16,8 @@ sealed class Preemption(TimeProvider time)
     /// <summary>The capacity that aborted calls are about to release.</summary>
     long releasing;
 
-    public LinkedListNode<Holder> Add(FairShare share, long cost, Action abort) =>
-        holders.AddLast(new Holder(share, cost, time.GetTimestamp(), abort));
+    public LinkedListNode<Holder> Add(FairShare share, long cost, IPreemptible call) =>
+        holders.AddLast(new Holder(share, cost, call) { Since = time.GetTimestamp() });
 
     public void Remove(LinkedListNode<Holder> node)
     {
@@ -30,24 +30,41 @@ sealed class Preemption(TimeProvider time)
     /// <summary>Aborts the oldest calls of the tenant that holds the most, until the blocked entry will fit.</summary>
     public void MakeRoom(FairQueue queue)
     {
-        while (queue.Blocked is { } blocked && releasing < queue.Shortage && Choose(blocked) is { } holder)
+        foreach (var proposing in holders.Where(holder => holder.Call.IsProposing))
+            proposing.Since = time.GetTimestamp();
+        while (releasing < queue.Shortage && Choose(queue.Neediest!) is { } holder)
         {
             holders.Remove(holder);
             releasing += holder.Cost;
             FlowControlMetrics.ResponsesAborted.Add();
-            holder.Abort();
+            holder.Call.Abort();
         }
     }
 
-    /// <summary>
-    /// A single call is not aborted for one that needs as much, because two such calls would keep aborting each other.
-    /// </summary>
-    Holder? Choose(FairQueueEntry blocked) =>
+    Holder? Choose(FairQueueEntry waiting) =>
         holders
-            .TakeWhile(holder => time.GetElapsedTime(holder.Since) >= GracePeriod)
-            .Where(holder => holder.Share.InUse > blocked.Share.InUse)
-            .Where(holder => holders.Count > 1 || holder.Cost > blocked.Cost || !blocked.Share.IsTenant)
+            .Where(holder => holder.Share.InUse > waiting.Share.InUse)
+            .Where(holder => time.GetElapsedTime(holder.Since) >= GracePeriodOf(holder, waiting))
             .MaxBy(holder => holder.Share.InUse);
 
-    public sealed record Holder(FairShare Share, long Cost, long Since, Action Abort);
+    /// <summary>Two calls that each need all capacity get more time, or they would keep aborting each other.</summary>
+    TimeSpan GracePeriodOf(Holder holder, FairQueueEntry waiting) =>
+        holders.Count == 1 && holder.Cost <= waiting.Cost && waiting.Share.IsTenant ? 10 * GracePeriod : GracePeriod;
+
+    public sealed record Holder(FairShare Share, long Cost, IPreemptible Call)
+    {
+        /// <summary>The timestamp at which the grace period started.</summary>
+        public long Since { get; set; }
+    }
+}
+
+/// <summary>A call that <see cref="Preemption"/> can abort. Its members are used from other threads.</summary>
+public interface IPreemptible
+{
+    /// <summary>
+    /// Whether the call waits for a proposal, which cannot be withdrawn. Aborting it would free nothing.
+    /// </summary>
+    bool IsProposing { get; }
+
+    void Abort();
 }

@@ -1,4 +1,5 @@
 using Store.Node.Memory;
+using Store.Protocol.Replicated;
 
 namespace Store.Rpc.FlowControl;
 
@@ -12,37 +13,29 @@ public sealed class Scheduler
     const int SeatBytes = 16 << 10;
 
     /// <summary>Enough requests to fill the batches of the Raft log, but only a few milliseconds of work.</summary>
-    const int SeatsPerCpu = 64;
+    const int SeatsPerCpu = 32;
 
-    /// <summary>The seats of all <see cref="LargeWrites"/> in flight, which take about 10 ms to apply.</summary>
-    const int LargeWriteSeats = 64;
+    /// <summary>The cost of a client's writes, in bytes, above which they take turns at the leader.</summary>
+    const int LightWriteBytes = 128 << 10;
 
     public Scheduler(FlowControlOptions options, MemoryBudget budget, Func<Client, bool> preempts, TimeProvider time)
     {
         var total = budget.Proposals / SeatBytes;
-        var seats = new FairLimits(
-            Shared: Math.Min(SeatsPerCpu * Math.Max(2, Environment.ProcessorCount), total / 2),
-            total
-        )
+        var shared = Math.Min(SeatsPerCpu * Math.Max(2, Environment.ProcessorCount), total / 2);
+        var seats = new FairLimits(shared, total)
         {
+            Contended = shared / 2,
             PerClient = Math.Min(options.RequestsPerClient, total / 2),
             GuaranteesShares = true,
         };
         var threads = Math.Max(1, Environment.ProcessorCount / 2);
         Seats = new FairLimiter(seats, time) { Preempts = preempts };
-        LargeWrites = new FairLimiter(new FairLimits(LargeWriteSeats, LargeWriteSeats), time);
-        Scans = new FairLimiter(new FairLimits(Shared: threads, Total: threads + 1), time);
-        Passwords = new FairLimiter(new FairLimits(threads, threads), time);
+        Scans = new FairLimiter(new FairLimits(Shared: threads, Total: threads + 1), time) { ChargesTime = true };
+        Passwords = new FairLimiter(new FairLimits(threads, threads), time) { ChargesTime = true };
     }
 
     /// <summary>A unary call holds its seats until it ends. A stream takes one for each step.</summary>
     public FairLimiter Seats { get; }
-
-    /// <summary>
-    /// The replica thread, for tenants' writes that take many seats. Every client can start one request at any time, so
-    /// a small write could otherwise wait behind a large one from each tenant.
-    /// </summary>
-    public FairLimiter LargeWrites { get; }
 
     /// <summary>The threads that measure or sort many keys, run history queries, and read old events.</summary>
     public FairLimiter Scans { get; }
@@ -51,4 +44,15 @@ public sealed class Scheduler
     public FairLimiter Passwords { get; }
 
     public static long SeatsFor(long bytes) => 1 + bytes / SeatBytes;
+
+    /// <summary>Returns the turn of a write, or <c>null</c> if it may be appended to the log at once.</summary>
+    /// <param name="cost">The time that the write takes, in bytes that take as long to write.</param>
+    public Turn? TurnFor(TenantShare? tenant, long cost)
+    {
+        // A tenant's many medium writes delay others as much as a large one.
+        var concurrent = Math.Max(1, tenant?.Client.ShareOf(Seats).InUse ?? 0);
+        return cost * concurrent > LightWriteBytes
+            ? new Turn { Tenant = tenant?.Id ?? 0, Cost = uint.CreateSaturating(cost) }
+            : null;
+    }
 }

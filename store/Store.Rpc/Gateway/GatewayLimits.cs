@@ -12,13 +12,15 @@ namespace Store.Rpc.Gateway;
 /// <param name="MaxElements">The maximum total number of elements in all arrays of the request.</param>
 public sealed record GatewayLimits(int MessageBytes, long MaxElements, FlowController Flow)
 {
+    const int TokensPerElement = 32;
+
     static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Creates a reader for the JSON values in a request body.</summary>
     public JsonValueReader CreateReader(HttpContext http, PipeReader body)
     {
         var maxBytes = Math.Min(2L * MessageBytes, http.Request.ContentLength ?? long.MaxValue);
-        return new(body, new(maxBytes, ReceiveTimeout), TimeProvider.System)
+        return new(body, new(maxBytes, ReceiveTimeout) { Tokens = TokensPerElement * MaxElements }, TimeProvider.System)
         {
             Limiter = Flow.Bytes.Requests.For(http),
         };

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
-using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
 using Store.Rpc.Json;
 using Store.Rpc.Transports;
 
@@ -28,8 +28,6 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
     /// </summary>
     const int MemoryFactor = 5;
 
-    ArrayBufferWriter<byte> line = new();
-
     /// <summary>
     /// Runs the stream until it completes or the client disconnects. An error is sent to the client as a separate line.
     /// If the first request cannot be read, no line is sent and the error is only returned.
@@ -44,14 +42,13 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
     )
     {
         using var values = limits.CreateReader(http, body);
-        var requests = new GatewayRequests(method.Descriptor, values, limits);
-        var (first, problem) = await requests.ReadFirstAsync(http);
-        if (problem is { } error)
+        var requests = new GatewayRequests(http, method.Descriptor, values, limits);
+        if (await requests.ReadFirstAsync() is { } error)
             return error;
 
         await using var call = new InProcessCall(http, grpc, method);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-        var sending = SendAsync(http, call, requests, first, ended.Token);
+        var sending = SendAsync(http, call, requests, ended.Token);
         while (await call.PeekSizeAsync() is { } bytes && await ForwardResponseAsync(http, call, bytes, sendLine)) { }
         await ended.CancelAsync();
         var status = await sending;
@@ -75,12 +72,12 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
         using var permit = isLarge
             ? await flow.Bytes.Json.For(http).AcquireAsync(http.RequestAborted, MemoryFactor * bytes)
             : default;
+        using var charge = MemoryCharge.Add(http, isLarge ? 0 : MemoryFactor * bytes);
         if (await call.ReadAsync() is not { } message)
             return false;
         var sending = sendLine(Line("result", json => MessageWriter.Write(json, message)), Status.DefaultSuccess);
         await (isLarge ? flow.JsonSendTimeout.SendAsync(sending) : sending);
-        if (isLarge)
-            line = new();
+
         return true;
     }
 
@@ -89,13 +86,12 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
         HttpContext http,
         InProcessCall call,
         GatewayRequests requests,
-        IMessage? first,
         CancellationToken ended
     )
     {
         try
         {
-            var status = await requests.SendAsync(call, first, ended);
+            var status = await requests.SendAsync(call, ended);
             if (status.StatusCode != StatusCode.OK)
                 call.Abort();
             return status;
@@ -113,9 +109,9 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
         }
     }
 
-    ReadOnlyMemory<byte> Line(string name, Action<Utf8JsonWriter> write)
+    static ReadOnlyMemory<byte> Line(string name, Action<Utf8JsonWriter> write)
     {
-        line.ResetWrittenCount();
+        var line = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(line, MessageWriter.Options))
         {
             json.WriteStartObject();

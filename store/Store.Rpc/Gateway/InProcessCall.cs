@@ -24,19 +24,24 @@ sealed class InProcessCall
         IHttpRequestLifetimeFeature,
         IAsyncDisposable
 {
+    readonly HttpContext outer;
     readonly RpcCall call;
     readonly InnerResponse response = new();
     readonly CancellationTokenSource aborted;
 
     // Both pipes apply backpressure. A message that exceeds a pipe's threshold is written in full, and the next write
     // waits.
-    readonly Pipe requests = new(new PipeOptions(useSynchronizationContext: false));
-    readonly Pipe responses = new(new PipeOptions(useSynchronizationContext: false));
+    readonly Pipe requests;
+    readonly Pipe responses;
     readonly Task running;
 
     /// <summary>Starts the call.</summary>
     public InProcessCall(HttpContext outer, GrpcEndpoint grpc, RpcMethod method)
     {
+        this.outer = outer;
+        var charged = new PipeOptions(outer.Features.Get<ClientConnection>()?.Memory, useSynchronizationContext: false);
+        requests = new Pipe(charged);
+        responses = new Pipe(charged);
         aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
         call = new(new DefaultHttpContext(CreateFeatures(outer)), method) { IsViaGateway = true };
         AuditedCall.From(outer)?.IsForwarded = true;
@@ -44,12 +49,12 @@ sealed class InProcessCall
         running = RunAsync(grpc);
     }
 
-    /// <summary>Sends one message.</summary>
-    public async ValueTask WriteAsync(IMessage request)
+    /// <summary>Sends one message, which is not retained while the task runs.</summary>
+    public ValueTask<FlushResult> WriteAsync(IMessage request)
     {
         GrpcFrame.WritePrefix(requests.Writer, request.CalculateSize());
         request.WriteTo((IBufferWriter<byte>)requests.Writer);
-        await requests.Writer.FlushAsync();
+        return requests.Writer.FlushAsync();
     }
 
     public ValueTask EndRequestsAsync() => requests.Writer.CompleteAsync();
@@ -224,6 +229,13 @@ sealed class InProcessCall
             throw new NotSupportedException(
                 "the cancellation token of an in-process call is bound to its HTTP request and cannot be replaced"
             );
+    }
+
+    /// <summary>The call keeps its permits until the outer request ends, so the member must abort that one.</summary>
+    void IHttpRequestLifetimeFeature.Abort()
+    {
+        if (!aborted.IsCancellationRequested)
+            outer.Abort();
     }
 
     void IHttpResponseBodyFeature.DisableBuffering() { }

@@ -63,16 +63,15 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
     async Task CallAsync(HttpContext http, RpcMethod method)
     {
         using var values = limits.CreateReader(http, http.Request.BodyReader);
-        var requests = new GatewayRequests(method.Descriptor, values, limits);
-        var (request, problem) = await requests.ReadFirstAsync(http);
-        if (problem is { } error)
+        var requests = new GatewayRequests(http, method.Descriptor, values, limits);
+        if (await requests.ReadFirstAsync() is { } error)
         {
             await WriteErrorAsync(http, error);
             return;
         }
 
         await using var call = new InProcessCall(http, grpc, method);
-        await requests.SendAsync(call, request, http.RequestAborted);
+        await requests.SendAsync(call, http.RequestAborted);
         var measured = await call.PeekSizeAsync();
         using var permit = await ReserveMemoryAsync(http, measured);
         if (measured is > MaxBufferedResponseBytes and var size)

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
+using Store.State;
 
 namespace Store.Rpc.Gateway;
 
@@ -14,7 +15,11 @@ namespace Store.Rpc.Gateway;
 /// The time allowed for receiving a value. It is measured from the start of the request for the first value, and from
 /// the value's first byte for later values.
 /// </param>
-public readonly record struct JsonLimits(long Bytes, TimeSpan Time);
+public readonly record struct JsonLimits(long Bytes, TimeSpan Time)
+{
+    /// <summary>The maximum of <see cref="JsonValueReader.Tokens"/>.</summary>
+    public long Tokens { get; init; } = long.MaxValue;
+}
 
 /// <summary>
 /// Reads a sequence of JSON values from a client. Each value is returned as soon as it is complete, without reading
@@ -31,6 +36,9 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
     /// The limiter that reserves memory for a large value. The permit is held until the next value is requested.
     /// </summary>
     public ClientLimiter Limiter { get; init; }
+
+    /// <summary>The number of strings, brackets and commas in the latest value.</summary>
+    public long Tokens { get; private set; }
 
     /// <summary>Reads the next value, or returns <c>null</c> at the end of the input.</summary>
     /// <exception cref="FormatException">The input is not valid JSON.</exception>
@@ -100,7 +108,12 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
         value = null;
         try
         {
-            if ((scan.ShouldParse(rest) || read.IsCompleted) && TryRead(ref rest, read.IsCompleted, out value))
+            var shouldParse = scan.ShouldParse(rest) || read.IsCompleted;
+            Tokens = scan.Tokens;
+            // Only transactions have that many.
+            if (Tokens > limits.Tokens)
+                throw new FormatException(StatusMapping.ToStatus(StoreError.TooManyOperations).Detail);
+            if (shouldParse && TryRead(ref rest, read.IsCompleted, out value))
             {
                 examined = rest.Start;
                 return true;
@@ -159,6 +172,8 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
         long parsedAt;
 
         public long ScannedBytes { get; private set; }
+
+        public readonly long Tokens => scanner.Tokens;
 
         /// <summary>
         /// Returns whether to try parsing the buffer. Parsing is attempted when the value is complete, and also each

@@ -9,13 +9,16 @@ namespace Store.Rpc.Gateway;
 struct JsonValueScanner
 {
     static readonly SearchValues<byte> Whitespace = SearchValues.Create(" \t\r\n"u8);
-    static readonly SearchValues<byte> StructuralCharacters = SearchValues.Create("\"{}[]"u8);
+    static readonly SearchValues<byte> StructuralCharacters = SearchValues.Create("\"{}[],"u8);
     static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\"u8);
     static readonly SearchValues<byte> LiteralDelimiters = SearchValues.Create(" \t\r\n,:{}[]\""u8);
 
     int depth;
     bool isEscaped;
     State state;
+
+    /// <summary>The number of strings, brackets and commas so far, which determines the cost of parsing.</summary>
+    public long Tokens { get; private set; }
 
     enum State : byte
     {
@@ -60,8 +63,11 @@ struct JsonValueScanner
             state = State.Between;
             return depth == 0;
         }
+        Tokens++;
         switch (character)
         {
+            case (byte)',':
+                return depth == 0;
             case (byte)'"':
                 state = State.InString;
                 return false;

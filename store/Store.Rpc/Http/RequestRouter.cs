@@ -28,10 +28,11 @@ public sealed class RequestRouter(
         http.Features.Get<ClientConnection>()?.MarkStarted();
         ConnectionMemory.EnterHandlerContext();
         var listener = http.Features.GetRequiredFeature<Listener>();
+        var headerBytes = HeaderMemory.Track(http);
         if (!GrpcHeaders.IsGrpc(http.Request))
-            return ServeHttpAsync(http, listener);
+            return ServeHttpAsync(http, listener, headerBytes);
         if (listener.Serves(Endpoints.Rpcs) && methods.Find(http.Request.Path.Value!) is { } method)
-            return grpc.ServeAsync(new(http, method));
+            return grpc.ServeAsync(new(http, method) { HeaderBytes = headerBytes });
 
         var status = new Status(StatusCode.Unimplemented, UnimplementedMessage(http.Request.Path.Value!, listener));
         GrpcHeaders.WriteError(http, status);
@@ -50,11 +51,13 @@ public sealed class RequestRouter(
             : $"unknown service {service}";
     }
 
-    async Task ServeHttpAsync(HttpContext http, Listener listener)
+    async Task ServeHttpAsync(HttpContext http, Listener listener, long headerBytes)
     {
         var route = routes.FirstOrDefault(route => route.Matches(http.Request.Path.Value!));
         // Probes are public and frequent, so they are not audited even if they fail.
         var audited = route?.Group is Endpoints.Probes ? null : audit?.Begin(http);
+        // The request is not rejected, because probes and scrapes can share their address with a greedy client.
+        using var charge = MemoryCharge.Add(http, ConnectionMemory.CallBytes + headerBytes);
         try
         {
             if (route is not null && listener.Serves(route.Group))

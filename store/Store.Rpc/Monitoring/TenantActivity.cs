@@ -63,7 +63,7 @@ public sealed class TenantActivity(INode node, FlowController flow, TimeProvider
             Requests = entries.GetValueOrDefault(tenant.Id)?.Requests.Value ?? 0,
             WrittenBytes = share.WrittenBytes,
             Seats = seats.InUse,
-            QueuedRequests = seats.Waiting + share.Client.ShareOf(flow.Scheduler.LargeWrites).Waiting,
+            QueuedRequests = seats.Waiting,
             BufferBytes = share.Client.ChargedBytes,
             Watches = share.Watches,
             Connections = share.Connections,

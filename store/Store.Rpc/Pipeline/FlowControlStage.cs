@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Store.Node.Loop;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -10,6 +9,14 @@ namespace Store.Rpc.Pipeline;
 /// <summary>Charges the memory of a call to its client and acquires a permit from the request limiter.</summary>
 sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
 {
+    /// <summary>The memory that a stream needs in addition to that of a unary call.</summary>
+    const int StreamBytes = ConnectionMemory.CallBytes / 2;
+
+    /// <summary>
+    /// A long-running handler keeps its request and what it derives from it, such as a watched range.
+    /// </summary>
+    const int RetainedCopies = 3;
+
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
         // For the gateway, the outer HTTP request already marks the connection as active.
@@ -19,7 +26,7 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         // is authenticated.
         if (call.Stream is not null)
             call.Pending = ClientConnection.BeginPartialRequest(call.Http);
-        var bytes = call.Stream is null ? ConnectionMemory.CallBytes : StreamBytes(call.Http.Request.Headers);
+        var bytes = ConnectionMemory.CallBytes + call.HeaderBytes + (call.Stream is null ? 0 : StreamBytes);
         var use = call.Method.Flow == FlowClass.LongRunning ? MemoryUse.LongLived : MemoryUse.Request;
         return call.TryCharge(bytes, use) ? default : new(StoreError.TooManyRequests);
     }
@@ -31,15 +38,19 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
         var bytes = call.RequestBytes;
-        if (call.Stream is null)
-            call.Charge(IsChargedInFull(call) ? bytes : Math.Min(bytes, GrpcFrame.SmallMessageBytes));
+        if (call.Method.Flow != FlowClass.LongRunning)
+            call.ChargeRequest(Math.Min(bytes, GrpcFrame.SmallMessageBytes));
+        else if (call.Method.IsDuplex || call.TryCharge(0))
+            call.ChargeRequest(RetainedCopies * bytes);
+        else
+            return new(StoreError.TooManyRequests);
         // Skip the limiter while there is no leader. Most requests are then blocked until a leader is elected, and
         // requests that can still be served must not queue behind them.
         if (call.Method.Flow != FlowClass.Limited || !node.HasLeader)
             return default;
         var client = call.Client;
         var cost = Scheduler.SeatsFor(bytes);
-        if (!flow.Scheduler.Seats.TryAcquire(client, cost, call.Http, out var permit))
+        if (!flow.Scheduler.Seats.TryAcquire(client, cost, call, out var permit))
             return flow.Scheduler.Seats.IsQueueFull(client) ? new(StoreError.TooManyRequests) : WaitAsync(call, cost);
         HoldUntilSent(call, permit);
         return default;
@@ -53,8 +64,7 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         // another limit already covers its memory.
         if (
             call.Permit is not null
-            || call.Method.IsDuplex
-            || IsChargedInFull(call)
+            || call.Method.Flow == FlowClass.LongRunning
             || call.RequestBytes <= GrpcFrame.SmallMessageBytes
         )
             EndIncoming(call);
@@ -69,13 +79,6 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         if (!call.IsViaGateway)
             call.Connection?.Activity.End();
     }
-
-    static bool IsChargedInFull(RpcCall call) => call.Stream is null && call.Method.Flow == FlowClass.LongRunning;
-
-    /// <summary>Estimates the memory of an open stream, which retains its headers as strings.</summary>
-    static long StreamBytes(IHeaderDictionary headers) =>
-        ConnectionMemory.CallBytes * 3 / 2
-        + headers.Sum(header => sizeof(char) * (header.Key.Length + header.Value.Sum(value => value?.Length ?? 0)));
 
     async ValueTask<RpcResult> WaitAsync(RpcCall call, long cost)
     {

@@ -1,5 +1,6 @@
 using Store.Node.Loop;
 using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
 using Store.State;
 
 namespace Store.Rpc.Pipeline;
@@ -9,8 +10,12 @@ namespace Store.Rpc.Pipeline;
 /// rebuilt, replays its log, or has no leader. Open streams are terminated when the server stops, the leader is lost,
 /// or data corruption is detected.
 /// </summary>
-sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, CancellationToken stopping) : RpcStage
+sealed class PreconditionStage(INode node, FairLimiter scans, LeaderLossMonitor leaderLoss, CancellationToken stopping)
+    : RpcStage
 {
+    /// <summary>Validating a larger transaction is a scan, because each put is compared with each deletion.</summary>
+    const int QuickElements = 1_000;
+
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
         if (call.Stream is not { } stream)
@@ -27,6 +32,15 @@ sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, Cancell
     }
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call) =>
+        call.Elements > QuickElements ? CheckInTurnAsync(call) : CheckAsync(call);
+
+    async ValueTask<RpcResult> CheckInTurnAsync(RpcCall call)
+    {
+        using var permit = await call.AcquireAsync(scans);
+        return await CheckAsync(call);
+    }
+
+    ValueTask<RpcResult> CheckAsync(RpcCall call) =>
         new(
             call.Stream is null && CheckMember(call) is not StoreError.None and var error
                 ? error

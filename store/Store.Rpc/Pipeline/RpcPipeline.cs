@@ -48,7 +48,7 @@ public sealed class RpcPipeline(
         new AuditStage(audit),
         new FlowControlStage(node, flow),
         new DecodingStage(),
-        new PreconditionStage(node, leaderLoss, options.Stopping),
+        new PreconditionStage(node, flow.Scheduler.Scans, leaderLoss, options.Stopping),
         new RoleStage(node, options.HasStandbyFlag),
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),
@@ -111,6 +111,7 @@ public sealed class RpcPipeline(
     {
         // An idle stream must not keep its last request in memory.
         call.Request = null;
+        call.ChargeRequest(0);
         if (await reader.ReadAsync(call, cancellationToken) is not { } result)
             return default;
         for (var i = 0; i < stages.Length && !result.Failed; i++)

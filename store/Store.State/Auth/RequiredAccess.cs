@@ -148,7 +148,7 @@ public sealed record RequiredAccess(AccessKind Kind)
         /// </summary>
         public ImmutableArray<LeaseAccess>.Builder Leases { get; } = ImmutableArray.CreateBuilder<LeaseAccess>();
 
-        readonly HashSet<long> leases = [];
+        readonly HashSet<long> leases = new(SeededHash.Comparer);
 
         /// <summary>
         /// Adds the access that a put requires. Attaching a key to a lease requires write permission for all keys of

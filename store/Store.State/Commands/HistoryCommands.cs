@@ -57,7 +57,11 @@ static class HistoryCommands
             {
                 Operation = Operation.Restore,
                 FeatureLevel = StateFormat.First,
-                Prepare = (command, settings) => command.SliceKeys = settings.SliceKeys,
+                Prepare = (command, settings) =>
+                {
+                    command.SliceKeys = settings.SliceKeys;
+                    command.MaxResponseBytes = settings.MaxResponseBytes;
+                },
                 Growth = AddsEntries,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,

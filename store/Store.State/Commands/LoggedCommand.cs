@@ -31,6 +31,35 @@ public static class LoggedCommand
         }
     }
 
+    /// <summary>
+    /// Returns <see cref="Command.Turn"/> without parsing the operation, which can take milliseconds.
+    /// </summary>
+    internal static Turn? TurnOf(ReadOnlySpan<byte> data)
+    {
+        while (Varint.TryRead(ref data, out var tag) && Varint.TryRead(ref data, out var number))
+        {
+            if (WireFormat.GetTagWireType((uint)tag) == WireFormat.WireType.Varint)
+                continue;
+            if (!Varint.TryReadBytes(ref data, number, out var field))
+                return null;
+            if (WireFormat.GetTagFieldNumber((uint)tag) == Command.TurnFieldNumber)
+                return TryReadTurn(field);
+        }
+        return null;
+    }
+
+    static Turn? TryReadTurn(ReadOnlySpan<byte> field)
+    {
+        try
+        {
+            return Turn.Parser.ParseFrom(field);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
     static Command? TryReadDeep(ReadOnlyMemory<byte> data)
     {
         try
@@ -76,6 +105,7 @@ public static class LoggedCommand
             MaxDeletedKeys = command.MaxDeletedKeys,
             MemoryBytes = command.MemoryBytes,
             MaxKeyVisits = command.MaxKeyVisits,
+            Turn = command.Turn,
         };
         return command.CalculateSize() != known.CalculateSize();
     }

@@ -86,7 +86,7 @@ public sealed class BackendChain
         {
             if (until == links[^1].To)
                 return null;
-            var leases = new Dictionary<long, BackendPair>();
+            var leases = new Dictionary<long, BackendPair>(SeededHash.Comparer);
             foreach (var pair in links.SkipLast(1).SelectMany(link => link.Read(BackendKeys.Lease)))
                 if (pair.Key.Length == sizeof(long))
                     leases[BinaryPrimitives.ReadInt64BigEndian(pair.Key.Span)] = pair;

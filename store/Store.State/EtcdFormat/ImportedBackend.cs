@@ -16,7 +16,7 @@ namespace Store.State.EtcdFormat;
 public sealed class ImportedBackend
 {
     readonly Func<string, IEnumerable<BackendPair>> read;
-    readonly Dictionary<ByteString, (RowId Id, int Bytes, long Lease)> live = [];
+    readonly Dictionary<ByteString, (RowId Id, int Bytes, long Lease)> live = new(SeededHash.Comparer);
     readonly Dictionary<long, LeaseInfo> leases;
 
     /// <param name="read">
@@ -36,7 +36,7 @@ public sealed class ImportedBackend
         live.Remove(ByteString.CopyFrom(KubernetesKey.CompactRevision));
         SkippedKeys = live.Keys.Count(key => !keys.Contains(key.Span) && live.Remove(key));
         // In a snapshot that other clients share, a lease without any of the imported keys is not the tenant's.
-        var used = live.Values.Select(key => key.Lease).ToHashSet();
+        var used = live.Values.Select(key => key.Lease).ToHashSet(SeededHash.Comparer);
         leases = read(BackendKeys.Lease)
             .Select(BackendRows.Lease)
             .Where(lease => SkippedKeys == 0 || used.Contains(lease.Id.Value))

@@ -255,13 +255,7 @@ public sealed class StateRestore
 
         public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
 
-        public int GetHashCode(ReadOnlySpan<byte> alternate)
-        {
-            var hash = 0xcbf2_9ce4_8422_2325;
-            foreach (var b in alternate)
-                hash = (hash ^ b) * 0x100_0000_01b3;
-            return (int)(hash ^ (hash >> 32));
-        }
+        public int GetHashCode(ReadOnlySpan<byte> alternate) => SeededHash.Of(alternate);
 
         public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
     }

@@ -21,7 +21,7 @@ public static class TenantBackend
     /// </summary>
     public static IReadOnlyList<BackendBucket> Buckets(PinnedView view, Tenant tenant)
     {
-        var live = new LiveRows(new((int)view.View.UsageOf(tenant.Id).Keys), []);
+        var live = new LiveRows(new((int)view.View.UsageOf(tenant.Id).Keys), new(SeededHash.Comparer));
         IndexReader.Walk(view.Reader.Root, tenant.Keys.Range, long.MaxValue, descending: false, ref live);
         live.Ids.Sort();
         // A key can have a lease that the tenant does not own if root wrote it, or if it predates a role tenant.

@@ -11,5 +11,7 @@ public readonly record struct LeaseId(long Value) : IComparable<LeaseId>
 
     public int CompareTo(LeaseId other) => Value.CompareTo(other.Value);
 
+    public override int GetHashCode() => SeededHash.Of(Value);
+
     public override string ToString() => Value.ToString("x");
 }

@@ -142,7 +142,7 @@ public sealed class ChangeReader
     ChangeBatch ReadChanges(long after, int maxBytes, out bool usesLeases)
     {
         var changes = new ChangeCodec();
-        var leases = new HashSet<long>();
+        var leases = new HashSet<long>(SeededHash.Comparer);
         var bytes = 0L;
         var reached = View.Revision.Value;
         var last = after;

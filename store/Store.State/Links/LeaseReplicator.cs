@@ -59,7 +59,7 @@ sealed class LeaseReplicator(LeaseTable leases, UsageTable usage, AuthTable auth
     /// <param name="tenant">A tenant ID, or 0 for all leases.</param>
     public void Retain(uint tenant, IEnumerable<long> ids)
     {
-        var listed = ids.ToHashSet();
+        var listed = ids.ToHashSet(SeededHash.Comparer);
         foreach (var lease in InScope(tenant).Where(lease => lease.KeyCount == 0 && !listed.Contains(lease.Id.Value)))
             Remove(lease);
     }

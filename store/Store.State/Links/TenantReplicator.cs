@@ -64,7 +64,7 @@ sealed class TenantReplicator(
             .. Enumerable
                 .Reverse(changes)
                 .Select(change => (Key: keyspace.ToStored(ByteString.CopyFrom(change.Fields.Key)), change))
-                .DistinctBy(each => each.Key)
+                .DistinctBy(each => each.Key, SeededHash.Comparer)
                 .Reverse(),
         ];
 

@@ -15,6 +15,8 @@ public readonly record struct KeySpan(ByteString From, ByteString? To)
     /// <summary>The end of the span in the form that the etcd API uses.</summary>
     public ByteString RangeEnd => To ?? Unbounded;
 
+    public override int GetHashCode() => HashCode.Combine(SeededHash.Of(From.Span), SeededHash.Of(RangeEnd.Span));
+
     internal KeyRange Range => new(From.Span, RangeEnd.Span);
 
     /// <summary>Returns the span of a key or range in the form that the etcd API uses.</summary>

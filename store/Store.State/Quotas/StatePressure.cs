@@ -61,14 +61,15 @@ public static class StatePressure
 
     /// <summary>
     /// Returns the bytes by which a writer may exceed the limit. Tenants' history is about to be trimmed, so it stops
-    /// neither root nor a tenant that uses less than half of the average.
+    /// neither root nor a tenant that uses less than half of the average. The result falls as a tenant grows, so that
+    /// several small attackers cannot take it from a smaller tenant.
     /// </summary>
     /// <param name="tenant">The writer's tenant, or zero.</param>
     internal static long ToleranceFor(StateView view, long limit, uint tenant)
     {
         var own = view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
-        var isSmall = tenant == 0 || own < view.ResidentBytes / 2 / view.HistoryMemory.Count;
-        return isSmall ? Math.Min(view.HistoryMemory.Values.Sum(), MaxTolerance(limit)) : 0;
+        var unused = tenant == 0 ? 1 : Math.Max(0, 1 - 2.0 * own * view.HistoryMemory.Count / view.ResidentBytes);
+        return Math.Min(view.HistoryMemory.Values.Sum(), (long)(unused * MaxTolerance(limit)));
     }
 
     internal static long MaxTolerance(long limit) => limit / 4;

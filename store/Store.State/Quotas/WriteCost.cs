@@ -21,6 +21,7 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
 
     const long BytesPerKey = 16;
     const long BytesPerPut = 512;
+    const long TypicalSliceKeys = 2_000;
     const long CompactionBytes = 16 << 10;
 
     /// <summary>A compaction rewrites the compaction points of all tenants.</summary>
@@ -66,9 +67,13 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
         };
     }
 
-    /// <summary>Returns the cost, in bytes, of the key visits by which a command has exceeded its estimate.</summary>
-    public static long OfExcess(long keyVisits, CommandCost estimate) =>
-        BytesPerKey * Math.Max(0, keyVisits - estimate.KeyVisits);
+    /// <summary>Returns the cost of key visits, in bytes.</summary>
+    public static long OfVisits(long keyVisits) => BytesPerKey * Math.Max(0, keyVisits);
+
+    /// <summary>
+    /// Returns the time for which deleting keys delays other commands, which ends with the first slice.
+    /// </summary>
+    public static long OfDeletions(long keys) => BytesPerPut * Math.Min(keys, TypicalSliceKeys);
 
     /// <summary>Returns the total cost at a rate, in bytes.</summary>
     public long At(long bytesPerSecond) =>

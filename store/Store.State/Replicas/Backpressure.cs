@@ -15,7 +15,8 @@ sealed class Backpressure(
     LocalState state,
     LeaderTracker leader,
     LogRetention retention,
-    ProposalTracker proposals
+    ProposalTracker proposals,
+    TurnQueue turns
 )
 {
     /// <summary>The proposals forwarded by other members that are waiting for space in this leader's log.</summary>
@@ -38,20 +39,20 @@ sealed class Backpressure(
     bool IsLogFull => leader.IsSelf && retention.IsBacklogFull;
 
     /// <summary>
-    /// Defers or drops a message if backpressure applies. Returns <c>false</c> if the message should be processed now.
+    /// Submits, defers or drops a message to which backpressure applies. Returns <c>false</c> for any other message.
     /// </summary>
-    public bool TryHoldBack(Message message)
+    public bool TryHandle(Message message)
     {
         if (message is Message.AppendEntries { Entries.Count: > 0 } append)
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !leader.IsSelf)
             return false;
-        var admitted = DropOverMemoryLimit(propose);
-        if (admitted.Entries.Count == propose.Entries.Count && deferred.Count == 0 && !IsLogFull)
-            return false;
+        var admitted = Where(propose, IsWithinMemoryLimit);
+        if (deferred.Count == 0 && !IsLogFull)
+            Submit(admitted);
         // Each member limits the size of its own pending proposals. This queue can therefore reach its limit only if
         // its oldest proposals have already timed out.
-        if (admitted.Entries.Count > 0 && DeferredBytes < 2 * options.MaxPendingBytes)
+        else if (admitted.Entries.Count > 0 && DeferredBytes < 2 * options.MaxPendingBytes)
         {
             deferred.Enqueue(admitted);
             DeferredBytes += BytesOf(admitted);
@@ -75,34 +76,49 @@ sealed class Backpressure(
         while (deferred.TryDequeue(out var propose))
         {
             DeferredBytes -= BytesOf(propose);
-            raft.Step(propose);
+            Submit(propose);
             if (IsLogFull)
                 break;
         }
+        while (!turns.IsEmpty && !IsLogFull && turns.TrySubmit()) { }
     }
 
     /// <summary>Schedules another attempt to submit the waiting proposals.</summary>
     public void Resume()
     {
         proposals.Resume();
-        hasDeferredWork |= deferred.Count > 0;
+        hasDeferredWork |= deferred.Count > 0 || !turns.IsEmpty;
+    }
+
+    public void OnApplied() => hasDeferredWork |= !turns.IsEmpty;
+
+    void Submit(Message.Propose propose)
+    {
+        if (propose.Term != raft.CurrentTerm)
+            return;
+        var immediate = Where(propose, entry => !turns.TryAdd(entry));
+        hasDeferredWork |= immediate.Entries.Count < propose.Entries.Count;
+        if (immediate.Entries.Count > 0)
+            raft.Step(immediate);
     }
 
     /// <summary>
-    /// Drops forwarded proposals that would grow the state when the state is already far over its memory limit. The
-    /// dropped requests time out. The leader must repeat the memory check because a lagging follower validates its
-    /// proposals against outdated state.
+    /// Returns <c>false</c> for a proposal that would grow a state that is already far over its memory limit. Such a
+    /// request is dropped and times out. The leader must repeat the check, because a proposal that comes
+    /// from a lagging follower was validated against outdated state.
     /// </summary>
-    Message.Propose DropOverMemoryLimit(Message.Propose propose)
-    {
-        var tolerance = StatePressure.MaxTolerance(options.State.MaxResidentBytes);
-        if (state.View.ResidentBytes <= options.State.MaxResidentBytes)
-            return propose;
-        return propose with
+    bool IsWithinMemoryLimit(ProposedEntry entry) =>
+        state.View.ResidentBytes <= options.State.MaxResidentBytes
+        || !state.Machine.WouldExceedMemoryLimit(
+            entry.Data,
+            StatePressure.MaxTolerance(options.State.MaxResidentBytes)
+        );
+
+    static Message.Propose Where(Message.Propose propose, Func<ProposedEntry, bool> keeps) =>
+        propose with
         {
-            Entries = [.. propose.Entries.Where(e => !state.Machine.WouldExceedMemoryLimit(e.Data, tolerance))],
+            Entries = [.. propose.Entries.Where(keeps)],
         };
-    }
 
     static long BytesOf(Message.Propose propose) => propose.Entries.Sum(entry => (long)entry.Data.Length);
 }

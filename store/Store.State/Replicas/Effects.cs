@@ -63,7 +63,7 @@ public readonly record struct ReadReply(ulong ReadId, StoreError Error);
 /// <param name="IsPending">
 /// Whether the result depends on an entry that has not been applied yet. That entry either revokes the expired lease or
 /// resets the lease's checkpointed TTL. The caller must retry after the next view is published, so that it never
-/// reports "renewed" or "not found" prematurely.
+/// reports "renewed" or "not found" prematurely. A revocation can wait for a long time, so the error is then Timeout.
 /// </param>
 public readonly record struct LeaseRenewal(StoreError Error, long TtlSeconds, bool IsPending = false);
 

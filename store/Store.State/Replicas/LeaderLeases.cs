@@ -68,7 +68,7 @@ sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, 
         if (FindAndLoad(id, out var error) is not { } lease)
             return new LeaseRenewal(error, TtlSeconds: 0);
         if (leases.IsExpired(id, clock.Now))
-            return Pending;
+            return Pending with { Error = StoreError.Timeout };
         if (leases.Renew(id, clock.Now) || ttlResets.GetValueOrDefault(id) == NotProposed)
         {
             ttlResets[id] = NotProposed;

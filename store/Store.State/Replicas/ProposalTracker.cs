@@ -27,6 +27,7 @@ sealed class ProposalTracker
     readonly LeaderTracker leader;
     readonly PeerTracker peers;
     readonly MembershipChanges changes;
+    readonly TurnQueue turns;
     readonly EffectBuffer<Reply> replies;
     readonly PendingProposals pending;
     readonly LockedProposals locked;
@@ -45,6 +46,7 @@ sealed class ProposalTracker
         LeaderTracker leader,
         PeerTracker peers,
         MembershipChanges changes,
+        TurnQueue turns,
         EffectBuffer<Reply> replies
     )
     {
@@ -53,6 +55,7 @@ sealed class ProposalTracker
         this.leader = leader;
         this.peers = peers;
         this.changes = changes;
+        this.turns = turns;
         this.replies = replies;
         pending = new PendingProposals(clock.RequestTimeout);
         locked = new LockedProposals(pending, clock, state);
@@ -166,6 +169,7 @@ sealed class ProposalTracker
 
     void SubmitCommands()
     {
+        MoveToTurnQueue();
         switch (raft.Propose(queued))
         {
             case ProposeError.None:
@@ -178,6 +182,20 @@ sealed class ProposalTracker
                 FailQueued(StoreError.Stopped);
                 break;
         }
+    }
+
+    void MoveToTurnQueue()
+    {
+        var kept = 0;
+        for (var i = 0; i < queued.Count; i++)
+        {
+            if (turns.TryAdd(queued[i]))
+                continue;
+            queued[kept] = queued[i];
+            queuedIds[kept++] = queuedIds[i];
+        }
+        queued.RemoveRange(kept, queued.Count - kept);
+        queuedIds.RemoveRange(kept, queuedIds.Count - kept);
     }
 
     void RetryLost(Term applied)

@@ -78,8 +78,9 @@ public sealed class Replica
         integrity = new IntegrityMonitor(raft, clock, this.state, leader, peers, proposer, FailWaitingRequests);
         rebuilder = integrity.Rebuilder;
         changes = new MembershipChanges(options, raft, this.state, leader, peers, integrity.Handover);
-        proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, replies);
-        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals);
+        var turns = new TurnQueue(options, raft, clock, this.state);
+        proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, turns, replies);
+        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns);
         revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
         duties = new LeaderDuties(options, clock, this.state, leader, removal, proposer, integrity, revisionTimes);
 
@@ -299,7 +300,7 @@ public sealed class Replica
         // then probes to find this member's log position.
         if (message is Message.InstallSnapshot && state.IsRestoring)
             return;
-        if (!backpressure.TryHoldBack(message) && !integrity.TryHandle(message))
+        if (!backpressure.TryHandle(message) && !integrity.TryHandle(message))
             raft.Step(message);
     }
 
@@ -487,6 +488,7 @@ public sealed class Replica
             if (result is not null)
                 CompleteRequest(result);
         }
+        backpressure.OnApplied();
         proposals.OnApplied(entries[^1].Term);
         raft.Applied(entries[^1].Index);
         hasUnpublishedView = true;

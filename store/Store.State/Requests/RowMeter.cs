@@ -71,7 +71,7 @@ struct RowMeter(RangeReader reader, RowSelection selection, VisitWeights weights
         largestCost = Math.Max(largestCost, cost);
         ValueBytes += valueBytes;
         if (passes > 0)
-            Visits += passes * (weights.Row + (entry.KeyBytes + valueBytes) / weights.ExaminedBytes);
+            Visits += passes * (weights.ExaminedRow + (entry.KeyBytes + valueBytes) / weights.ExaminedBytes);
         return ResponseCost <= maxCost && Visits <= maxVisits;
     }
 

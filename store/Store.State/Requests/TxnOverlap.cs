@@ -23,12 +23,12 @@ static class TxnOverlap
 
     static bool TryCollect(IReadOnlyCollection<RequestOp> operations, bool allowsDeletedPuts, out ChangeSet changed)
     {
-        changed = new([], []);
+        changed = new(new(SeededHash.Comparer), []);
         foreach (var operation in operations)
             if (operation.RequestDeleteRange is { } delete && !allowsDeletedPuts)
                 changed.Deletes.Add(delete);
         foreach (var operation in operations)
-            if (operation.RequestTxn is { } nested && !TryCollectNested(nested, allowsDeletedPuts, changed))
+            if (operation.RequestTxn is { } nested && !TryCollectNested(nested, allowsDeletedPuts, ref changed))
                 return false;
         foreach (var operation in operations)
             if (operation.RequestPut is { } put && (changed.IsDeleted(put.Key) || !changed.Puts.Add(put.Key)))
@@ -36,21 +36,32 @@ static class TxnOverlap
         return true;
     }
 
-    static bool TryCollectNested(TxnRequest nested, bool allowsDeletedPuts, ChangeSet changed)
+    static bool TryCollectNested(TxnRequest nested, bool allowsDeletedPuts, ref ChangeSet changed)
     {
         if (
             !TryCollect(nested.Success, allowsDeletedPuts, out var success)
             || !TryCollect(nested.Failure, allowsDeletedPuts, out var failure)
         )
             return false;
-        success.Puts.UnionWith(failure.Puts);
-        foreach (var key in success.Puts)
-            if (changed.Puts.Contains(key) || changed.IsDeleted(key))
-                return false;
-        changed.Puts.UnionWith(success.Puts);
+        var puts = Union(success.Puts, failure.Puts);
+        if (puts.Any(changed.IsDeleted))
+            return false;
+        var count = changed.Puts.Count + puts.Count;
+        changed = changed with { Puts = Union(changed.Puts, puts) };
+        if (changed.Puts.Count < count)
+            return false;
         changed.Deletes.AddRange(success.Deletes);
         changed.Deletes.AddRange(failure.Deletes);
         return true;
+    }
+
+    /// <summary>Adds to the larger set, so that a key is not hashed again at every level of nesting.</summary>
+    static HashSet<ByteString> Union(HashSet<ByteString> first, HashSet<ByteString> second)
+    {
+        if (first.Count < second.Count)
+            return Union(second, first);
+        first.UnionWith(second);
+        return first;
     }
 
     /// <summary>

@@ -2,11 +2,12 @@ namespace Store.State.Requests;
 
 /// <summary>Converts the steps of a request to <see cref="CommandCost.KeyVisits"/>.</summary>
 /// <param name="Key">The visits for one key of a scanned range.</param>
-/// <param name="Row">The visits that loading one row takes, regardless of its size.</param>
+/// <param name="Row">The visits that returning one row takes, regardless of its size.</param>
+/// <param name="ExaminedRow">The same for loading a row to compare, sort or measure it.</param>
 /// <param name="SortedKey">The additional visits for a key that is sorted.</param>
 /// <param name="ExaminedBytes">The number of compared or filtered bytes that take as long as one visit.</param>
 /// <param name="ReturnedBytes">The same for <see cref="CommandCost.ResponseCost"/>.</param>
-sealed record VisitWeights(int Key, int Row, int SortedKey, long ExaminedBytes, long ReturnedBytes)
+sealed record VisitWeights(int Key, int Row, int ExaminedRow, int SortedKey, long ExaminedBytes, long ReturnedBytes)
 {
     /// <summary>The number of copied bytes that take as long as one visit.</summary>
     public const int CopiedBytes = 16;
@@ -22,9 +23,9 @@ sealed record VisitWeights(int Key, int Row, int SortedKey, long ExaminedBytes, 
     /// changing them requires a new feature level.
     /// </summary>
     public static VisitWeights Write { get; } =
-        new(Key: 3, Row: 100, SortedKey: 24, ExaminedBytes: 48, ReturnedBytes: 72);
+        new(Key: 3, Row: 100, ExaminedRow: 100, SortedKey: 24, ExaminedBytes: 48, ReturnedBytes: 72);
 
     /// <summary>The weights of a read, which has its own thread. Only memory limits the size of its response.</summary>
     public static VisitWeights Read { get; } =
-        new(Key: 1, Row: 0, SortedKey: 0, ExaminedBytes: 512, ReturnedBytes: long.MaxValue);
+        new(Key: 1, Row: 0, ExaminedRow: 20, SortedKey: 0, ExaminedBytes: 512, ReturnedBytes: long.MaxValue);
 }

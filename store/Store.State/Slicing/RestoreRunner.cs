@@ -44,8 +44,9 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
     }
 
     /// <summary>
-    /// Plans or writes the next slice. Planning can return <c>PermissionDenied</c>, <c>PlanOutdated</c> or
-    /// <c>NoSpace</c>. Returns <c>Compacted</c> if a salvage has discarded the history in the meantime.
+    /// Plans or writes the next slice. Planning can return <c>PermissionDenied</c>, <c>PlanOutdated</c>,
+    /// <c>ResponseTooLarge</c> or <c>NoSpace</c>. Returns <c>Compacted</c> if a salvage has discarded the history in
+    /// the meantime.
     /// </summary>
     public StoreError Continue(SlicedCommand sliced)
     {
@@ -89,6 +90,9 @@ sealed class RestoreRunner(MvccStore store, AuthTable auth, Quota quota, TenantQ
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
+        // A watcher needs all values of a revision in memory.
+        if (command.MaxResponseBytes > 0 && sliced.Cost > command.MaxResponseBytes)
+            return StoreError.ResponseTooLarge;
         if (sliced.Remaining.Count > 0)
             return StoreError.None;
         var error = auth.View.TenantOf(command.Username) is { } tenant

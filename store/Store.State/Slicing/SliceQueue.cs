@@ -22,7 +22,7 @@ sealed class SliceQueue(AppliedBatch batch)
     const long ClusterRound = 1;
 
     readonly List<SliceTicket> ordered = [];
-    readonly Dictionary<ulong, SliceTicket> byId = [];
+    readonly Dictionary<ulong, SliceTicket> byId = new(SeededHash.Comparer);
 
     /// <summary>The ID of the first ticket, or <c>null</c> if no command waits.</summary>
     public ulong? First => ordered is [var first, ..] ? first.Id : null;

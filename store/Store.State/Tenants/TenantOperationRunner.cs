@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
@@ -75,7 +76,7 @@ sealed class TenantOperationRunner(
         var keys = batch.Puts.Select(put => put.Key).Concat(batch.Deletes).ToList();
         if (!keys.TrueForAll(key => tenant.Keys.Contains(key.Span)))
             return StoreError.PermissionDenied;
-        if (keys.Distinct().Count() < keys.Count)
+        if (keys.Distinct<ByteString>(SeededHash.Comparer).Count() < keys.Count)
             return StoreError.DuplicateKey;
         if (skipper.CheckSource(batch.AboveRevision) is not StoreError.None and var tooHigh)
             return tooHigh;

@@ -28,6 +28,9 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     /// <summary>The size of the groups' event lists in the current pull, in bytes.</summary>
     long matchBytes;
 
+    /// <summary>The value of <see cref="matchBytes"/> at the start of the current batch.</summary>
+    long matchBytesBefore;
+
     /// <summary>The size of the previous values that the current pull has read from the engine, in bytes.</summary>
     long loadedBytes;
 
@@ -60,7 +63,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
         var eventBytes = 0L;
         var largestEvent = 0L;
         var scanned = 0;
-        var matchBytesBefore = matchBytes;
+        matchBytesBefore = matchBytes;
         Revision? stoppedAfter = null;
         foreach (var change in changes)
         {
@@ -93,21 +96,19 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     {
         foreach (var group in touched)
         {
-            var found = group.Found!;
+            var found = new SharedEvents(group.Found!);
             group.Found = null;
             foreach (var watcher in group.Watchers)
             {
                 if (watcher.CatchingUp == forCatchingUp)
-                    EmitTo(watcher, found, position, replies);
+                    EmitTo(watcher, found.For(watcher), position, replies);
             }
         }
         touched.Clear();
     }
 
-    static void EmitTo(Watcher watcher, List<WatchEvent> found, Revision position, List<WatchReply> replies)
+    static void EmitTo(Watcher watcher, IReadOnlyList<WatchEvent> accepted, Revision position, List<WatchReply> replies)
     {
-        var acceptsAll = watcher.Filter == WatchFilter.None && watcher.Next <= found[0].Stored.Id.Main;
-        var accepted = acceptsAll ? found : AcceptedBy(watcher, found);
         if (accepted.Count == 0)
             return;
         watcher.Quiet = false;
@@ -123,9 +124,6 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
             }
         );
     }
-
-    static List<WatchEvent> AcceptedBy(Watcher watcher, List<WatchEvent> found) =>
-        found.FindAll(change => watcher.Accepts(change.Stored));
 
     bool ReachesLimit(long eventBytes, int scanned) =>
         eventBytes >= limits.MaxBatchBytes
@@ -147,18 +145,23 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     {
         matched.Clear();
         watchers.Match(stored.Key.Span, matched);
+        foreach (var group in matched)
+        {
+            if (group.Found is not null || !group.Has(forCatchingUp))
+                continue;
+            group.Found = [];
+            group.NeedsPrevious = group.Watchers.Exists(static watcher => watcher.PrevKv);
+            touched.Add(group);
+        }
         WatchEvent? change = null;
         foreach (var group in matched)
         {
-            if (!group.Has(forCatchingUp))
-                continue;
             if (group.Found is null)
-            {
-                group.Found = [];
-                touched.Add(group);
-            }
+                continue;
             change ??= WithPrevious(stored, history, forCatchingUp);
-            group.Found.Add(change.Value);
+            // A batch that will be postponed only needs to be measured.
+            if (matchBytes - matchBytesBefore <= maxPullBytes)
+                group.Found.Add(change.Value);
             matchBytes += BytesPerMatch;
         }
         return change is { } added ? stored.KeyValue.Length + (stored.Previous?.Length ?? added.PreviousBytes) : 0;
@@ -172,7 +175,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     {
         if (stored.IsCreate || (forCatchingUp && stored.Id.Main <= history.CompactedIn(stored.Key.Span, [])))
             return new WatchEvent(stored, null);
-        if (stored.Previous is not null || !matched.Exists(static group => group.Watchers.Exists(w => w.PrevKv)))
+        if (stored.Previous is not null || !matched.Exists(static group => group.NeedsPrevious))
             return new WatchEvent(stored, stored.Previous);
         var change = new WatchEvent(stored, history.Previous(stored));
         // A single revision can delete every key, so its previous values can be as large as the entire store.

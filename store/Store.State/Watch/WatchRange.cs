@@ -73,13 +73,7 @@ public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
 
     public override bool Equals(object? obj) => Equals(obj as WatchRange);
 
-    public override int GetHashCode()
-    {
-        var hash = new HashCode();
-        hash.AddBytes(key);
-        hash.AddBytes(end ?? key);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => HashCode.Combine(SeededHash.Of(key), SeededHash.Of(end ?? key));
 
     static int CompareEnds(byte[]? a, byte[]? b) =>
         (a, b) switch

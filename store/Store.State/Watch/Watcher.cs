@@ -53,10 +53,6 @@ sealed class Watcher(long id, WatchSpec spec, WatcherGroup group, Revision next)
 
     /// <summary>Whether no event has been sent to the watcher in the current progress notification interval.</summary>
     public bool Quiet = true;
-
-    public bool Accepts(StoredEvent change) =>
-        change.Id.Main >= Next
-        && (Filter & (change.IsDelete ? WatchFilter.NoDelete : WatchFilter.NoPut)) == WatchFilter.None;
 }
 
 /// <summary>
@@ -73,6 +69,9 @@ sealed class WatcherGroup(WatchRange range)
 
     /// <summary>The events in the current batch that match this range, or <c>null</c> between batches.</summary>
     public List<WatchEvent>? Found;
+
+    /// <summary>Whether a watcher needs the previous values of <see cref="Found"/>.</summary>
+    public bool NeedsPrevious;
 
     public bool Has(bool catchingUp) => catchingUp ? CatchingUp > 0 : Watchers.Count > CatchingUp;
 }

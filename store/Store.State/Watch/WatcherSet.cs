@@ -10,7 +10,7 @@ sealed class WatcherSet
         static (a, b) => (a.Next.Value, a.Id).CompareTo((b.Next.Value, b.Id))
     );
 
-    readonly Dictionary<long, Watcher> byId = new(capacity: 1);
+    readonly Dictionary<long, Watcher> byId = new(capacity: 1, SeededHash.Comparer);
     readonly RangeIndex<WatcherGroup> groups = new();
 
     /// <summary>The watchers that start at a future revision, ordered by start revision.</summary>

@@ -102,11 +102,7 @@ static class ClientApi
         var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, tenants, logger);
         var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
 
-        var limits = new GatewayLimits(
-            options.MaxMessageBytes,
-            TxnOperationCount.MaxCount(options.MaxTxnOperations),
-            flow
-        );
+        var limits = new GatewayLimits(options.MaxMessageBytes, ElementCount.MaxCount(options.MaxTxnOperations), flow);
         var gateway = options.Http.Gateway ? WithWebSockets(new(table, grpc, limits), host.Services) : null;
         var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node, settings.HasStandbyFlag);
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
@@ -151,7 +147,7 @@ static class ClientApi
         var feed = WatchFeed.Create(node);
         var peers = PeerSecurityOf(options, node);
         var kv = new KvService(api, identity, node, flow);
-        var leases = new LeaseService(identity, node, flow.Bytes.Responses);
+        var leases = new LeaseService(identity, node, flow);
         var queue = new LockQueue(kv, leases, feed, access, flow, node);
         var passwords = new PasswordHashing(options.BcryptCost, flow.Scheduler.Passwords);
         var auth = new AuthService(

@@ -52,7 +52,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             TimeProvider.System
         )
         {
-            HasTenants = () => member.Loop.View.Auth.Tenants.IsInUse,
+            CurrentAuth = () => member.Loop.View.Auth,
         };
         var endpoints = new TenantEndpoints(
             name => member.Loop.View.Auth.Tenants.WithServerName(name),
@@ -160,6 +160,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         var limits = kestrel.Limits;
         limits.MinRequestBodyDataRate = null;
         limits.MinResponseDataRate = null;
+        limits.MaxRequestHeadersTotalSize = HeaderMemory.MaxBytes;
+        limits.Http2.MaxRequestHeaderFieldSize = HeaderMemory.MaxBytes;
         limits.KeepAliveTimeout =
             options.KeepAliveInterval == Timeout.InfiniteTimeSpan
                 ? Timeout.InfiniteTimeSpan

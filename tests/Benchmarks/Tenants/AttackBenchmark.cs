@@ -9,29 +9,13 @@ namespace Benchmarks;
 /// <param name="report">Receives the name, goal and value of each result.</param>
 sealed class AttackBenchmark(Options options, Action<string, Goal, double> report)
 {
-    public const string AttackerCommand = "attack-as-tenant";
-
     const int UnreadStreams = 40;
 
-    int Seconds => (int)(5 * options.MeasurementDuration.TotalSeconds);
-
-    /// <summary>
-    /// Runs one attack. It has its own process, so that its garbage collections and its thread pool do not delay the
-    /// client that measures.
-    /// </summary>
-    public static async Task AttackAsync(string name, int seconds, string token, string[] urls)
-    {
-        var members = Array.ConvertAll(urls, url => UserClient.FromToken(url, token));
-        var outcomes = new Outcomes();
-        using var end = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        var attack = HostileTenant.Attacks.Single(each => each.Name == name);
-        await attack.Run(new HostileTenant(members, new Random(0), outcomes, end.Token));
-        Console.Write(outcomes);
-    }
+    TimeSpan Duration => 5 * options.MeasurementDuration;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var quiet = await MeasureAsync(_ => Task.Delay(Seconds * 1_000, cancellationToken), cancellationToken);
+        var quiet = await MeasureAsync(_ => Task.Delay(Duration, cancellationToken), cancellationToken);
         var errors = quiet.Errors;
         var goal = Goal.AtMost(Math.Max(3 * P99(quiet), 100));
         report("p99 of a light tenant in ms, no attack", goal, P99(quiet));
@@ -56,28 +40,13 @@ sealed class AttackBenchmark(Options options, Action<string, Goal, double> repor
         await using var cluster = await StartAsync(cancellationToken);
         await cluster.CreateTenantAsync(Bystanders.TenantName);
         var bystanders = new Bystanders(cluster);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = bystanders.RunAsync(end.Token);
-        await attack(cluster);
-        await end.CancelAsync();
-        await running;
+        await bystanders.RunDuringAsync(attack(cluster));
         Log($"{bystanders}");
         return bystanders;
     }
 
-    async Task RunAttackerAsync(TenantCluster cluster, string name)
-    {
-        var attacker = await cluster.CreateTenantAsync("evil");
-        var urls = cluster.Members.Members.Select(member => member.ClientUrl);
-        string[] arguments = [AttackerCommand, name, $"{Seconds}", attacker.Token!, .. urls];
-        var result = await Shell.RunAsync(
-            Environment.ProcessPath!,
-            arguments,
-            null,
-            TimeSpan.FromSeconds(Seconds + 60)
-        );
-        Log($"{name}: {result.Succeeded().Output}");
-    }
+    async Task RunAttackerAsync(TenantCluster cluster, string name) =>
+        Log($"{name}: {await new Attackers(name, Duration, Seed: 0).RunAsync(cluster, count: 1)}");
 
     async Task MeasureUnreadStreamsAsync(CancellationToken cancellationToken)
     {

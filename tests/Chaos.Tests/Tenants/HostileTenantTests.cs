@@ -7,8 +7,6 @@ public sealed class HostileTenantTests(ITestOutputHelper output) : IAsyncLifetim
 {
     const int Members = 3;
 
-    static readonly TimeSpan AttackTime = TimeSpan.FromSeconds(6);
-
     TenantCluster cluster = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -35,48 +33,13 @@ public sealed class HostileTenantTests(ITestOutputHelper output) : IAsyncLifetim
 
     async Task RunAsync(int attackers, TimeSpan duration)
     {
-        var seed = Seeds.One();
-        var tenants = await CreateAttackersAsync(attackers);
+        var attacks = new Attackers(Attack: null, duration, Seeds.One()).RunAsync(cluster, attackers);
         var bystanders = new Bystanders(cluster);
-        var attacks = new Outcomes();
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        end.CancelAfter(duration);
-        await Task.WhenAll([
-            bystanders.RunAsync(end.Token),
-            .. tenants.Select((tenant, number) => AttackAsync(tenant, new Random(seed + number), attacks, end.Token)),
-        ]);
-
-        output.WriteLine($"{bystanders}\nattackers: {attacks}");
+        await bystanders.RunDuringAsync(attacks);
+        output.WriteLine($"{bystanders}\nattackers: {await attacks}");
         AssertServed(bystanders);
         Assert.InRange(bystanders.Root.Latency(1), TimeSpan.Zero, TimeSpan.FromSeconds(2));
     }
-
-    static async Task AttackAsync(UserClient[] members, Random random, Outcomes outcomes, CancellationToken end)
-    {
-        while (!end.IsCancellationRequested)
-        {
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
-            stop.CancelAfter(AttackTime * (1 + 2 * random.NextDouble()));
-            var tenant = new HostileTenant(members, new Random(random.Next()), outcomes, stop.Token);
-            if (random.Next(2) == 0)
-                await tenant.DeleteAllAsync();
-            await HostileTenant.Attacks[random.Next(HostileTenant.Attacks.Count)].Run(tenant);
-        }
-    }
-
-    Task<UserClient[][]> CreateAttackersAsync(int count) =>
-        Task.WhenAll(
-            Enumerable
-                .Range(0, count)
-                .Select(async number =>
-                {
-                    var name = $"evil{number}";
-                    await cluster.CreateTenantAsync(name);
-                    return await Task.WhenAll(
-                        Enumerable.Range(0, Members).Select(member => cluster.ConnectAsync(name, member))
-                    );
-                })
-        );
 
     void AssertServed(Bystanders bystanders)
     {

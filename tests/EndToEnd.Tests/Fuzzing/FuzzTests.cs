@@ -311,7 +311,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     "/etcdserverpb.Watch/Watch",
                     "/etcdserverpb.Lease/LeaseKeepAlive",
                 }
-                    .Select(RawConnection.CallHeaders)
+                    .Select(path => RawConnection.CallHeaders(path))
                     .ToArray();
                 for (var sent = 0; sent < resets; )
                 {

@@ -78,7 +78,7 @@ sealed class Commands : Parser
     static void CompareDecoders(byte[] message)
     {
         _ = LoggedCommand.IsFromLaterVersion(message);
-        _ = TxnOperationCount.Count(new ReadOnlySequence<byte>(message), limit: 8);
+        _ = ElementCount.Count(TxnRequest.Descriptor, new ReadOnlySequence<byte>(message), limit: 8);
         if (PutCommand.TryRead(message) is { } command)
             Require(command.Equals(Command.Parser.ParseFrom(message)), "both decoders return the same command");
         if (PutCommand.TryReadRequest(message) is { } put)

@@ -20,6 +20,15 @@ public sealed class ClientMemoryTests
     }
 
     [Fact]
+    public void A_client_gets_a_share_of_the_memory_that_the_streams_of_others_have_taken()
+    {
+        var connections = Enumerable.Range(0, 7).Select(_ => Connect(new("watching"))).ToList();
+        foreach (var connection in connections)
+            while (connection.TryAdd(64 << 10, MemoryUse.LongLived)) { }
+        Assert.InRange(connections[^1].Bytes, 800 << 10, 8 * MiB);
+    }
+
+    [Fact]
     public void A_client_whose_watchers_have_reached_their_memory_limit_can_still_send_requests()
     {
         var connection = Connect(new("watcher"));
@@ -51,11 +60,13 @@ public sealed class ClientMemoryTests
     }
 
     [Fact]
-    public void Unreserved_request_data_reduces_the_memory_of_other_clients()
+    public void Unreserved_request_data_reduces_the_memory_of_other_clients_only_to_their_share()
     {
-        Connect(new("bursting")).AddBuffer(14 * MiB, BufferUse.Request);
+        Connect(new("bursting")).AddBuffer(13 * MiB, BufferUse.Request);
         var other = Connect(new("other"));
         other.Add(MiB);
+        Assert.True(other.HasCapacity(MemoryUse.Request));
+        other.Add(2 * MiB);
         Assert.False(other.HasCapacity(MemoryUse.Request));
     }
 

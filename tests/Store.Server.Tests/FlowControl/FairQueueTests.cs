@@ -34,15 +34,26 @@ public class FairQueueTests
 
     [Theory]
     [InlineData(false, 100)]
-    [InlineData(true, 10)]
-    public void Only_a_client_outside_tenants_exceeds_the_shared_capacity_while_it_is_alone(bool isTenant, long alone)
+    [InlineData(true, 20)]
+    public void A_client_exceeds_the_shared_capacity_only_while_the_others_are_quiet(bool isTenant, long alone)
     {
-        var seats = new FairQueue(new(Shared: 10, Total: 200) { PerClient = 100 });
+        var seats = new FairQueue(new(Shared: 10, Total: 200) { PerClient = 100, Contended = 6 });
         var busy = new FairShare(isTenant);
-        Assert.True(seats.TryAcquire(other, 1));
-        Assert.Equal(9, TakeAll(seats, busy));
-        seats.Release(other, 1);
         Assert.Equal(alone, TakeAll(seats, busy));
+        Run(10, other);
+        Assert.Equal(6, seats.LimitOf(busy));
+        seats.Release(busy, alone);
+        Run(1_000, busy);
+        Assert.Equal(alone, TakeAll(seats, busy));
+
+        void Run(int entries, FairShare client)
+        {
+            for (var entry = 0; entry < entries; entry++)
+            {
+                Assert.True(seats.TryAcquire(client, 1));
+                seats.Release(client, 1);
+            }
+        }
     }
 
     [Theory]
@@ -102,6 +113,17 @@ public class FairQueueTests
         Assert.Equal(59, overtaken);
         queue.Release(hog, 10);
         Assert.Same(large, queue.Next()!.Share);
+    }
+
+    [Fact]
+    public void A_client_whose_entry_took_long_waits_behind_later_ones()
+    {
+        var thread = new FairQueue(new(Shared: 1, Total: 1));
+        Assert.True(thread.TryAcquire(hog, 1));
+        thread.Enqueue(new(hog, 1));
+        thread.Enqueue(new(other, 1));
+        thread.Release(hog, 1, debt: 500);
+        Assert.Same(other, thread.Next()!.Share);
     }
 
     [Fact]

@@ -36,11 +36,34 @@ public sealed class PreemptionTests
         Assert.Empty(aborted);
     }
 
-    void Hold(long cost)
+    [Fact]
+    public void A_call_that_waits_for_its_proposal_is_not_aborted()
+    {
+        Hold(90, isProposing: true);
+        Hold(60);
+        time.Advance(Preemption.GracePeriod);
+        Request(55);
+        Assert.Equal([60], aborted);
+    }
+
+    [Fact]
+    public void A_small_call_does_not_wait_behind_two_that_each_need_all_memory()
+    {
+        Hold(100);
+        time.Advance(Preemption.GracePeriod);
+        Request(100);
+        var small = new FairShare(isTenant: true);
+        while (queue.TryAcquire(small, 10))
+            queue.Release(small, 10);
+        Request(10);
+        Assert.Equal([100], aborted);
+    }
+
+    void Hold(long cost, bool isProposing = false)
     {
         var share = new FairShare(isTenant: true);
         Assert.True(queue.TryAcquire(share, cost));
-        preemption.Add(share, cost, () => aborted.Add(cost));
+        preemption.Add(share, cost, new Call(isProposing, () => aborted.Add(cost)));
     }
 
     void Request(long cost)
@@ -48,5 +71,10 @@ public sealed class PreemptionTests
         queue.Enqueue(new(new FairShare(isTenant: true), cost));
         Assert.Null(queue.Next());
         preemption.MakeRoom(queue);
+    }
+
+    sealed record Call(bool IsProposing, Action OnAbort) : IPreemptible
+    {
+        public void Abort() => OnAbort();
     }
 }

@@ -87,8 +87,10 @@ public sealed class TenantNeighborTests : IAsyncLifetime
         Assert.Single((await shop.Kv.RangeAsync(Prefix("k"), Soon)).Kvs);
     }
 
-    [Fact]
-    public async Task Unfinished_large_requests_do_not_keep_that_of_a_neighbor_waiting()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Unfinished_large_requests_do_not_keep_that_of_a_neighbor_waiting(bool hasScraped)
     {
         for (var i = 0; i < 12; i++)
         {
@@ -98,6 +100,13 @@ public sealed class TenantNeighborTests : IAsyncLifetime
                 DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
             unread.Add(http);
+            if (hasScraped)
+            {
+                // A scrape identifies the connection's user, but does not add the connection to its tenant.
+                var evil = await cluster.CreateTenantAsync($"evil{i}");
+                http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", evil.Token);
+                await http.GetAsync(Member.ClientUrl + "/metrics", Token);
+            }
             // The request announces 1.4 MB, and is never authenticated because it never arrives.
             var content = new NoisyClientTests.UnfinishedMessage(0, 0, 0x16, 0, 0, 1);
             _ = http.PostAsync(Member.ClientUrl + "/etcdserverpb.KV/Put", content, Token);
@@ -107,6 +116,29 @@ public sealed class TenantNeighborTests : IAsyncLifetime
             await Member.MetricAsync("storecluster_requests_queued_total", cluster.Root.Token) > 0
         );
         await FillAsync(shop, 1, 1_450_000).WaitAsync(TimeSpan.FromSeconds(25), Token);
+    }
+
+    [Fact]
+    public async Task Unread_gateway_responses_do_not_keep_a_large_read_of_a_neighbor_waiting()
+    {
+        const string Read = """{"request_range":{"key":"azA="}}""";
+        await FillAsync(shop, 1, 1_400_000);
+        for (var i = 0; i < 3; i++)
+        {
+            var evil = await cluster.CreateTenantAsync($"evil{i}");
+            await FillAsync(evil, 1, 1_000_000);
+            var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
+            unread.Add(http);
+            using var request = new HttpRequestMessage(HttpMethod.Post, Member.ClientUrl + "/v3/kv/txn")
+            {
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Content = new StringContent($$"""{"success":[{{Read}},{{Read}}]}"""),
+            };
+            request.Headers.TryAddWithoutValidation("Authorization", evil.Token);
+            unread.Add(await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token));
+        }
+        Assert.Single((await shop.Kv.RangeAsync(Prefix("k"), Soon)).Kvs);
     }
 
     [Fact]

@@ -37,6 +37,29 @@ public sealed class CommandCostTests
         Assert.Equal(machine.View.StateHash, generous.View.StateHash);
     }
 
+    [Fact]
+    public void A_read_pays_for_loading_small_rows()
+    {
+        Fill(machine, "k", 500, valueBytes: 1);
+        var sorted = new RangeRequest(Prefix("k")) { Limit = 1, SortTarget = RangeRequest.Types.SortTarget.Value };
+        Assert.Equal(StoreError.TransactionTooLong, machine.View.Txn(Txn(Enumerable.Repeat(Read(sorted), 100)))!.Error);
+    }
+
+    [Fact]
+    public void A_restore_of_more_than_fits_into_memory_is_rejected()
+    {
+        Fill(machine, "big/", 4, valueBytes: 1_400_000);
+        var keys = Prefix("big/");
+        var restore = new Restore
+        {
+            Key = keys.Key,
+            RangeEnd = keys.RangeEnd,
+            ToRevision = machine.View.Revision.Value,
+        };
+        Fill(machine, "big/", 4, valueBytes: 1);
+        AssertRejected(machine, Prepare(new() { Restore = restore }), StoreError.ResponseTooLarge);
+    }
+
     [Theory]
     [InlineData("copy")]
     [InlineData("compare")]

@@ -314,7 +314,7 @@ public sealed class ReplicaTests
         // applied.
         for (var i = 0; i < 8; i++)
             leader.Tick();
-        Assert.True(leader.RenewLease(new(5)).IsPending);
+        Assert.True(leader.RenewLease(new(5)) is { IsPending: true, Error: StoreError.Timeout });
         trio.Tick(6);
         Assert.Equal(StoreError.LeaseNotFound, trio.Leader.RenewLease(new(5)).Error);
         Assert.All(trio.Ids, id => Assert.Null(trio[id].State.FindLease(new(5))));

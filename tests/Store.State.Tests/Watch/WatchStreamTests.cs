@@ -38,6 +38,23 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
+    public void Watchers_with_filters_and_start_revisions_share_their_events()
+    {
+        const int Count = 1_000;
+        for (var i = 0; i < Count; i++)
+            client.Create(new(WatchRange.Create("k"u8, "l"u8), Start: 2 + i % 2, 0) { Filter = WatchFilter.NoDelete });
+        client.Drain();
+        Write(("k", "first"));
+        Write([.. Enumerable.Range(0, Count).Select(key => ($"k{key}", (string?)""))]);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var replies = client.Poll();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
+        Assert.Equal(Count * Count + Count / 2, replies.Sum(reply => reply.Events!.Count));
+    }
+
+    [Fact]
     public void A_watcher_that_starts_in_the_past_catches_up_with_the_current_revision_in_the_header()
     {
         Write(("a", "1"));

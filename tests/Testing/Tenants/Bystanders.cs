@@ -20,7 +20,17 @@ public sealed class Bystanders(TenantCluster cluster)
 
     static CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(30));
 
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Sends requests until the attack has ended.</summary>
+    public async Task RunDuringAsync(Task attack)
+    {
+        using var stop = new CancellationTokenSource();
+        var running = RunAsync(stop.Token);
+        await attack.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stop.CancelAsync();
+        await Task.WhenAll(attack, running);
+    }
+
+    async Task RunAsync(CancellationToken stop)
     {
         var members = Enumerable.Range(0, cluster.Members.Members.Count).ToList();
         var tenant = await Task.WhenAll(members.Select(member => cluster.ConnectAsync(TenantName, member)));

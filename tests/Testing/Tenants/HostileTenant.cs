@@ -43,6 +43,8 @@ public sealed class HostileTenant(
         ("lists", tenant => tenant.ListAsync()),
         ("compactions", tenant => tenant.FloodAsync(50, tenant.CompactAsync)),
         ("expiring leases", tenant => tenant.FloodAsync(6, tenant.AttachAsync)),
+        ("locks", tenant => tenant.LockAsync()),
+        ("observers", tenant => tenant.ObserveAsync()),
         ("unread watches", tenant => tenant.WatchWithoutReadingAsync()),
         ("unread lists", tenant => tenant.ListWithoutReadingAsync()),
     ];
@@ -161,6 +163,32 @@ public sealed class HostileTenant(
     {
         if (await outcomes.RecordAsync(Member.Leases.LeaseGrantAsync(new() { TTL = 1 }, Options)) is { } lease)
             await CreateAsync($"leased/{lease.ID}/", Next(2) * (MaxOperations + 1), lease: lease.ID);
+    }
+
+    async Task LockAsync()
+    {
+        await CreateAsync("z/", 4 * MaxOperations);
+        await FloodAsync(300, () =>
+            outcomes.RecordAsync(
+                new Store.Protocol.V3lockpb.Lock.LockClient(Member.Invoker).LockAsync(
+                    new() { Name = Machine.Text("z") },
+                    Options
+                )
+            )
+        );
+    }
+
+    async Task ObserveAsync()
+    {
+        var observers = Enumerable
+            .Range(0, 300)
+            .Select(_ =>
+                new Store.Protocol.V3electionpb.Election.ElectionClient(Member.Invoker).Observe(
+                    new() { Name = Machine.Text(Next(2) == 0 ? "d" : "e") },
+                    Options
+                )
+            );
+        await Task.WhenAll(HoldAsync([.. observers]), FloodAsync(1, () => CreateAndDeleteAsync(3 * MaxOperations, 0)));
     }
 
     async Task WatchWithoutReadingAsync()

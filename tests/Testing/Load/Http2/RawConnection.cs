@@ -60,13 +60,13 @@ public sealed class RawConnection : IDisposable
     /// <summary>
     /// Returns the header block of a gRPC call, encoded as literals without indexing (RFC 7541 §6.2.2).
     /// </summary>
-    public static byte[] CallHeaders(string path) =>
+    public static byte[] CallHeaders(string path, string contentType = "application/grpc") =>
         [
             .. Header(":method", "POST"),
             .. Header(":scheme", "http"),
             .. Header(":path", path),
             .. Header(":authority", "127.0.0.1"),
-            .. Header("content-type", "application/grpc"),
+            .. Header("content-type", contentType),
             .. Header("te", "trailers"),
         ];
 

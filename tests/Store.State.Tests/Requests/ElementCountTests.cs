@@ -5,11 +5,12 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-public sealed class TxnOperationCountTests
+public sealed class ElementCountTests
 {
     const int MaxOperations = 100;
 
-    static bool ExceedsLimit(byte[] message) => TxnOperationCount.Count(new(message), MaxOperations) > MaxOperations;
+    static bool ExceedsLimit(byte[] message) =>
+        ElementCount.Count(TxnRequest.Descriptor, new(message), MaxOperations) > MaxOperations;
 
     static byte[] Repeated(int count, params byte[] part) =>
         [.. Enumerable.Repeat(part, count).SelectMany(bytes => bytes)];

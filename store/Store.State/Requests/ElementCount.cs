@@ -1,16 +1,19 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using Google.Protobuf.Reflection;
 
 namespace Store.State.Requests;
 
 /// <summary>
-/// Counts the comparisons and operations of an encoded transaction without parsing it. Nested transactions are
-/// included. A comparison or operation can be as small as two bytes on the wire but needs about 100 bytes once it is
-/// parsed.
+/// Counts the list elements of an encoded request without parsing it, such as the comparisons and operations of nested
+/// transactions. An element can be as small as two bytes on the wire but needs about 100 bytes once it is parsed.
 /// </summary>
-public ref struct TxnOperationCount
+public ref struct ElementCount
 {
     /// <summary>The maximum nesting depth to follow. Protobuf rejects messages nested deeper than 100 levels.</summary>
     const int MaxNestingDepth = 128;
+
+    static readonly ConcurrentDictionary<MessageDescriptor, bool> TypesWithLists = new();
 
     SequenceReader<byte> reader;
     long remaining;
@@ -22,48 +25,43 @@ public ref struct TxnOperationCount
     public static long MaxCount(int maxOperations) => 64L * maxOperations;
 
     /// <summary>
-    /// Counts comparisons and operations, stopping as soon as the count exceeds <paramref name="limit"/>.
+    /// Counts the fields of all messages that contain lists, stopping as soon as the count exceeds
+    /// <paramref name="limit"/>.
     /// </summary>
-    public static long Count(in ReadOnlySequence<byte> message, long limit)
+    public static long Count(MessageDescriptor type, in ReadOnlySequence<byte> message, long limit)
     {
-        var parts = new TxnOperationCount { reader = new(message), remaining = limit };
-        parts.CountTxn(message.Length, nesting: 0);
+        var parts = new ElementCount { reader = new(message), remaining = limit };
+        parts.CountFields(type, message.Length, nesting: 0);
         return limit - parts.remaining;
     }
 
     /// <summary>
-    /// Counts the fields of one transaction. Returns <c>false</c> if the limit is exceeded or the message is malformed.
-    /// A malformed message is reported later by the protobuf parser.
+    /// Returns <c>false</c> if the limit is exceeded or the message is malformed, which the parser reports later.
     /// </summary>
-    bool CountTxn(long end, int nesting)
+    bool CountFields(MessageDescriptor type, long end, int nesting)
     {
         while (reader.Consumed < end)
         {
-            if (!TryReadField(end, out var field, out var fieldEnd))
+            if (!TryReadField(end, out var number, out var fieldEnd))
                 return false;
-            // Field 1 contains the comparisons, and fields 2 and 3 contain the operations.
-            if (field is not (2 or 3))
+            var field = type.FindFieldByNumber((int)number);
+            if (
+                field is { IsRepeated: true, FieldType: not (FieldType.Message or FieldType.String or FieldType.Bytes) }
+            )
+                remaining -= fieldEnd - reader.Consumed;
+            if (field is null || !ContainsLists(field))
                 reader.Advance(fieldEnd - reader.Consumed);
-            else if (!CountOperation(fieldEnd, nesting + 1))
+            else if (nesting > MaxNestingDepth || !CountFields(field.MessageType, fieldEnd, nesting + 1))
                 return false;
         }
         return true;
     }
 
-    bool CountOperation(long end, int nesting)
-    {
-        while (reader.Consumed < end)
-        {
-            if (!TryReadField(end, out var field, out var fieldEnd))
-                return false;
-            // Field 4 is a nested transaction.
-            if (field != 4)
-                reader.Advance(fieldEnd - reader.Consumed);
-            else if (nesting > MaxNestingDepth || !CountTxn(fieldEnd, nesting + 1))
-                return false;
-        }
-        return true;
-    }
+    static bool ContainsLists(FieldDescriptor field) =>
+        field.FieldType == FieldType.Message
+        && TypesWithLists.GetOrAdd(field.MessageType, static type =>
+            type.Fields.InDeclarationOrder().Any(each => each.IsRepeated || ContainsLists(each))
+        );
 
     /// <summary>Reads a field header.</summary>
     /// <param name="field">The field number, or zero if the field is not length-delimited.</param>
