@@ -111,7 +111,7 @@ public sealed class ProposalCheckTests
             // Encode an empty message in this field.
             var command = new byte[16];
             var size = Varint.Write(command, ((ulong)field << 3) | 2) + 1;
-            var isKnown = Enum.IsDefined((Operation)field);
+            var isKnown = Enum.IsDefined((Operation)field) || field == Command.TurnFieldNumber;
             Assert.Equal((field, !isKnown), (field, LoggedCommand.IsFromLaterVersion(command.AsMemory(0, size))));
         }
     }

@@ -18,6 +18,9 @@ public class ResponseMemoryLimitTests
     const int Keys = 200;
     const int ValueBytes = 10_000;
 
+    /// <summary>The key visits for loading a row, regardless of its size. Sorting counts each row twice.</summary>
+    const int RowVisits = 20;
+
     [Fact]
     public void A_delete_with_PrevKv_collects_no_values_on_a_member_where_no_client_is_waiting()
     {
@@ -101,7 +104,7 @@ public class ResponseMemoryLimitTests
         // The response contains no values, but sorting reads all of them.
         (filtered.KeysOnly, filtered.SortTarget) = (true, SortTarget.Value);
         Assert.InRange(
-            machine.View.EstimateCost(nested, long.MaxValue).KeyVisits,
+            machine.View.EstimateCost(nested, long.MaxValue).KeyVisits - 2 * Keys * RowVisits,
             2 * Keys + Keys * ValueBytes / 1024,
             2 * Keys + 4 * Keys * ValueBytes / 1024
         );
@@ -134,9 +137,9 @@ public class ResponseMemoryLimitTests
         (largest.SortTarget, largest.Limit) = (SortTarget.Value, 1);
         var compared = new TxnRequest { Compare = { compare } };
         var sorted = new TxnRequest { Success = { new RequestOp { RequestRange = largest } } };
-        foreach (var txn in new[] { compared, sorted })
+        foreach (var (txn, passes) in new[] { (compared, 1), (sorted, 2) })
             Assert.InRange(
-                machine.View.EstimateCost(txn, ResponseBytes).KeyVisits,
+                machine.View.EstimateCost(txn, ResponseBytes).KeyVisits - passes * Keys * RowVisits,
                 Keys * ValueBytes / 1024,
                 4 * Keys * ValueBytes / 1024
             );
@@ -160,7 +163,10 @@ public class ResponseMemoryLimitTests
         }
         (range.CountOnly, range.Limit, range.Revision) = (false, 1, old);
         // The old value is loaded too.
-        Assert.Equal(Keys + 2 * (ValueBytes / 512), machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
+        Assert.Equal(
+            Keys + 2 * (RowVisits + ValueBytes / 512),
+            machine.View.EstimateCost(txn, long.MaxValue).KeyVisits
+        );
     }
 
     [Theory]
