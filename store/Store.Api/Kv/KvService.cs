@@ -197,54 +197,74 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     ValueTask<RpcResult> TxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
         KvMetrics.Txns.Add();
-        return IsCheap(cost) ? RunTxnAsync(request, cost, call) : RunExpensiveTxnAsync(cost, request, call);
+        return RequestValidation.IsReadOnly(request) ? ReadOnlyTxnAsync(request, cost, call)
+            : IsCheap(cost) ? WritingTxnAsync(request, cost, call)
+            : ExpensiveWritingTxnAsync(request, cost, call);
     }
 
-    ValueTask<RpcResult> RunExpensiveTxnAsync(CommandCost cost, TxnRequest request, RpcCall call) =>
-        RunExpensiveAsync(cost, call, () => RunTxnAsync(request, cost, call));
+    /// <summary>If the data outgrows the estimate while the call waits, the call reserves the maximum.</summary>
+    async ValueTask<RpcResult> ReadOnlyTxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
+    {
+        var result = await (IsCheap(cost) ? RunAsync() : RunExpensiveAsync(cost, call, RunAsync));
+        if (result.Error != StoreError.TooManyRequests)
+            return result;
+        cost = new CommandCost(memory.Budget, Deletions: 0, CommandCost.MaxKeyVisits);
+        return await RunExpensiveAsync(cost, call, RunAsync);
+
+        async ValueTask<RpcResult> RunAsync()
+        {
+            var error = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
+            if (error != StoreError.None)
+                return error;
+            // A read is not charged as a write, so it must wait for its keys here instead of in the log.
+            do
+            {
+                if (await ReadAsync(request, cost, call) is { } read)
+                    return ResultOf(read);
+            } while (await WaitUntilUnlockedAsync(request, call) is not null);
+            return StoreError.Timeout;
+        }
+    }
+
+    ValueTask<RpcResult> ExpensiveWritingTxnAsync(TxnRequest request, CommandCost cost, RpcCall call) =>
+        RunExpensiveAsync(cost, call, () => WritingTxnAsync(request, cost, call));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
+    async ValueTask<RpcResult> WritingTxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
-        var isReadOnly = RequestValidation.IsReadOnly(request);
         if (
-            isReadOnly
-            || (
-                call.Credentials.IsAnonymous
-                && node.View.Cluster is { IsFull: false, IsCorrupt: false }
-                && cost.KeyVisits <= MaxKeysScannedWithoutPermit
-                && !node.View.WouldWrite(request)
-            )
+            call.Credentials.IsAnonymous
+            && node.View.Cluster is { IsFull: false, IsCorrupt: false }
+            && cost.KeyVisits <= MaxKeysScannedWithoutPermit
+            && !node.View.WouldWrite(request)
         )
         {
-            var ready = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
-            if (ready != StoreError.None)
-                return ready;
-            var read = await ReadAsync(request, cost, call);
-            // A read is not charged as a write, so it must wait for its keys here instead of in the log.
-            while (read is null && isReadOnly)
-            {
-                if (await WaitUntilUnlockedAsync(request, call) is null)
-                    return StoreError.Timeout;
-                read = await ReadAsync(request, cost, call);
-            }
-            if (read is not null)
-            {
-                if (read.Error != StoreError.None)
-                    return read.Error;
-                identity.Stamp(read.Response!.Header, node.Status);
-                return RpcResult.Of(read.Response);
-            }
+            if (await WaitUntilReadableAsync(serializable: false, call) is not StoreError.None and var notReady)
+                return notReady;
+            if (await ReadAsync(request, cost, call) is { Error: not StoreError.TooManyRequests } read)
+                return ResultOf(read);
         }
-
         return await ProposeAsync(new() { Txn = request }, cost, call);
     }
 
     async ValueTask<TxnResult?> ReadAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
-        using var permit =
-            cost.KeyVisits > MaxKeysScannedWithoutPermit ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
-        return node.View.Txn(request, memory.Budget);
+        var isScan = cost.KeyVisits > MaxKeysScannedWithoutPermit;
+        using var permit = isScan ? await call.AcquireAsync(flow.Scheduler.Scans) : default;
+        var scheduled = new CommandCost(
+            cost.ResponseCost + SmallResponseBytes,
+            Deletions: 0,
+            isScan ? CommandCost.MaxKeyVisits : 2 * MaxKeysScannedWithoutPermit
+        );
+        return node.View.Txn(request, memory.Budget, scheduled);
+    }
+
+    RpcResult ResultOf(TxnResult read)
+    {
+        if (read.Error != StoreError.None)
+            return read.Error;
+        identity.Stamp(read.Response!.Header, node.Status);
+        return RpcResult.Of(read.Response);
     }
 
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)

@@ -102,10 +102,13 @@ sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, 
     /// <summary>Tracks grants and revocations. A lease's TTL starts when its grant is applied on the leader.</summary>
     public void OnApplied(ApplyResult result)
     {
-        if (result is { Error: StoreError.None, Response: LeaseGrantResponse granted })
-            leases.Track(new LeaseId(granted.ID), granted.TTL, granted.TTL, clock.Now, extraTicks: 0);
+        if (
+            result is { Error: StoreError.None, Response: LeaseGrantResponse grant }
+            && state.Machine.FindLease(new LeaseId(grant.ID)) is { } granted
+        )
+            leases.Track(granted, granted.GrantedSeconds, clock.Now, extraTicks: 0);
         foreach (var lease in result.Started ?? [])
-            leases.Track(lease.Id, lease.GrantedSeconds, lease.GrantedSeconds, clock.Now, extraTicks: 0);
+            leases.Track(lease, lease.GrantedSeconds, clock.Now, extraTicks: 0);
         if (result.Revoked is not { IsNone: false } revoked)
             return;
         leases.Remove(revoked);
@@ -145,7 +148,7 @@ sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, 
             return;
         var remaining = lease.RemainingSeconds > 0 ? lease.RemainingSeconds : lease.GrantedSeconds;
         // Extend every lease by one election timeout, because clients could not renew while there was no leader.
-        leases.Track(lease.Id, lease.GrantedSeconds, remaining, leadershipStartTick, clock.ElectionTimeout);
+        leases.Track(lease, remaining, leadershipStartTick, clock.ElectionTimeout);
     }
 
     static Command Checkpoint(IReadOnlyList<(LeaseId Id, long RemainingSeconds)> remaining)

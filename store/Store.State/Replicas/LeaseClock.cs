@@ -24,7 +24,7 @@ sealed class LeaseClock(int tickMilliseconds)
     const int MinStaleEntries = 10_000;
 
     readonly Dictionary<LeaseId, TrackedLease> tracked = [];
-    readonly PriorityQueue<LeaseId, (long Tick, long Id)> expirations = new();
+    readonly ExpirationQueue expirations = new();
     readonly PriorityQueue<LeaseId, (long Tick, long Id)> checkpoints = new();
     readonly long retryTicks = Math.Max(1, 5_000 / tickMilliseconds);
 
@@ -41,16 +41,18 @@ sealed class LeaseClock(int tickMilliseconds)
     /// A grace period. A new leader adds one election timeout, because clients could not renew leases while there was
     /// no leader.
     /// </param>
-    public void Track(LeaseId id, long grantedSeconds, long remainingSeconds, long now, long extraTicks)
+    public void Track(LeaseInfo lease, long remainingSeconds, long now, long extraTicks)
     {
+        var id = lease.Id;
         var end = NextTick(now) + Ticks(remainingSeconds) + extraTicks;
         tracked[id] = new(
             end,
-            grantedSeconds,
-            Checkpointed: remainingSeconds < grantedSeconds,
+            lease.GrantedSeconds,
+            lease.Tenant,
+            Checkpointed: remainingSeconds < lease.GrantedSeconds,
             CheckpointScheduled: false
         );
-        expirations.Enqueue(id, (end, id.Value));
+        expirations.Enqueue(lease.Tenant, id, end);
         ScheduleCheckpoint(id, remainingSeconds, now);
     }
 
@@ -71,7 +73,8 @@ sealed class LeaseClock(int tickMilliseconds)
         checkpoints.Clear();
         checkpoints.EnqueueRange(kept);
         expirations.Clear();
-        expirations.EnqueueRange(tracked.Select(lease => (lease.Key, (lease.Value.ExpiresAt, lease.Key.Value))));
+        foreach (var (other, lease) in tracked)
+            expirations.Enqueue(lease.Tenant, other, lease.ExpiresAt);
     }
 
     public void Clear()
@@ -100,32 +103,25 @@ sealed class LeaseClock(int tickMilliseconds)
         Math.Max(0, tracked[id].ExpiresAt - NextTick(now)) * tickMilliseconds / 1000;
 
     /// <summary>
-    /// Returns the expired leases to revoke, earliest expiration first. If a lease has not been revoked after a few
-    /// seconds, it is returned again.
+    /// Returns the next expired lease to revoke, if any. If a lease has not been revoked after a few seconds, it is
+    /// returned again.
     /// </summary>
-    public List<LeaseId> TakeExpired(long now, int maxCount)
+    public LeaseId? TakeExpired(long now)
     {
-        var expired = new List<LeaseId>();
-        while (expired.Count < maxCount && expirations.TryPeek(out var id, out var queued) && queued.Tick <= now)
+        while (expirations.TakeDue(now) is { } id)
         {
-            expirations.Dequeue();
             if (!tracked.TryGetValue(id, out var lease))
                 continue;
-            if (lease.ExpiresAt <= now)
-            {
-                expired.Add(id);
-                expirations.Enqueue(id, (now + retryTicks, id.Value));
-            }
-            else if (queued.Tick < lease.ExpiresAt)
-            {
-                expirations.Enqueue(id, (lease.ExpiresAt, id.Value));
-            }
+            var isExpired = lease.ExpiresAt <= now;
+            expirations.Enqueue(lease.Tenant, id, isExpired ? now + retryTicks : lease.ExpiresAt);
+            if (isExpired)
+                return id;
         }
-        return expired;
+        return null;
     }
 
     /// <summary>Makes <see cref="TakeExpired"/> return an expired lease again without the usual delay.</summary>
-    public void Requeue(LeaseId id, long now) => expirations.Enqueue(id, (now, id.Value));
+    public void Requeue(LeaseId id, long now) => expirations.Enqueue(tracked.GetValueOrDefault(id).Tenant, id, now);
 
     /// <summary>Returns the leases that are due for a checkpoint, with their remaining TTLs in seconds.</summary>
     public List<(LeaseId Id, long RemainingSeconds)> TakeCheckpoints(long now, int maxCount)
@@ -165,6 +161,7 @@ sealed class LeaseClock(int tickMilliseconds)
     readonly record struct TrackedLease(
         long ExpiresAt,
         long GrantedSeconds,
+        uint Tenant,
         bool Checkpointed,
         bool CheckpointScheduled
     );

@@ -89,7 +89,7 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     List<ProposedEntry> TakeRevocations()
     {
         List<ProposedEntry> batch = [];
-        for (var cost = 0; cost < MaxBatchCost && leases.TakeExpired(clock.Now, maxCount: 1) is [var id]; cost++)
+        for (var cost = 0; cost < MaxBatchCost && leases.TakeExpired(clock.Now) is { } id; cost++)
         {
             if (FindExpirable(state.Machine, id) is not { } lease)
             {

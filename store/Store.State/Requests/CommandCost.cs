@@ -9,7 +9,7 @@ namespace Store.State.Requests;
 /// </param>
 public readonly record struct CommandCost(long ResponseCost, long Deletions, long KeyVisits = 0)
 {
-    /// <summary>The maximum number of key visits per request. A write of this size takes about 60 ms.</summary>
+    /// <summary>The maximum number of key visits per request. A write of this size takes up to 100 ms.</summary>
     public const long MaxKeyVisits = 1_000_000;
 
     /// <summary>
@@ -28,4 +28,7 @@ public readonly record struct CommandCost(long ResponseCost, long Deletions, lon
         : maxDeletedKeys > 0 && Deletions > maxDeletedKeys ? StoreError.TooManyDeletions
         : maxDeletedKeys > 0 && LeaseKeys > maxDeletedKeys ? StoreError.LeaseTooLarge
         : StoreError.None;
+
+    /// <summary>Returns whether the request needs more memory or time than another cost covers.</summary>
+    public bool Exceeds(CommandCost other) => ResponseCost > other.ResponseCost || KeyVisits > other.KeyVisits;
 }

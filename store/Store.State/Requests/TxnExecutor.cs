@@ -61,11 +61,20 @@ static class TxnReader
     /// Tries to execute a transaction. Returns <c>false</c> if a concurrent compaction deleted a row that it needs. The
     /// result is <c>null</c> if the transaction would write.
     /// </summary>
-    public static bool TryRead(RangeReader reader, TxnRequest request, long maxCost, out TxnResult? result)
+    public static bool TryRead(
+        RangeReader reader,
+        TxnRequest request,
+        long maxCost,
+        CommandCost? scheduled,
+        out TxnResult? result
+    )
     {
         result = null;
-        var cost = CostEstimator.Estimate(reader, request, maxCost);
-        if (cost.Check(maxCost, maxDeletedKeys: 0) is not StoreError.None and var excess)
+        var cost = CostEstimator.Estimate(reader, request, maxCost, scheduled?.KeyVisits ?? CommandCost.MaxKeyVisits);
+        var excess = cost.Check(maxCost, maxDeletedKeys: 0);
+        if (excess == StoreError.None && cost.Exceeds(scheduled ?? cost))
+            excess = StoreError.TooManyRequests;
+        if (excess != StoreError.None)
         {
             result = new(excess, null);
             return true;

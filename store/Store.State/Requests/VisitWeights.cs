@@ -20,10 +20,11 @@ sealed record VisitWeights(int Key, int Row, int ExaminedRow, int SortedKey, lon
 
     /// <summary>
     /// The weights on the replica thread, where every other write waits. They decide the outcome of logged commands, so
-    /// changing them requires a new feature level.
+    /// changing them requires a new feature level. The weights of bytes just allow one value of the largest
+    /// configurable size, 32 MiB.
     /// </summary>
     public static VisitWeights Write { get; } =
-        new(Key: 3, Row: 100, ExaminedRow: 100, SortedKey: 24, ExaminedBytes: 48, ReturnedBytes: 72);
+        new(Key: 3, Row: 180, ExaminedRow: 180, SortedKey: 24, ExaminedBytes: 34, ReturnedBytes: 68);
 
     /// <summary>The weights of a read, which has its own thread. Only memory limits the size of its response.</summary>
     public static VisitWeights Read { get; } =

@@ -222,11 +222,14 @@ public sealed class StateView
     /// The memory limit for the response, in bytes. A larger response fails with
     /// <see cref="StoreError.ResponseTooLarge"/>.
     /// </param>
-    public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue) =>
-        Read((request, maxCost), static (view, args) =>
+    /// <param name="scheduled">
+    /// The cost that the caller has reserved. A higher one fails with <see cref="StoreError.TooManyRequests"/>.
+    /// </param>
+    public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue, CommandCost? scheduled = null) =>
+        Read((request, maxCost, scheduled), static (view, args) =>
             view.IsLocked(args.request)
                 ? (true, null)
-                : (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
+                : (TxnReader.TryRead(view.reader, args.request, args.maxCost, args.scheduled, out var result), result)
         );
 
     /// <summary>Estimates the cost of a request in this view. Only puts, deletions and transactions have one.</summary>

@@ -37,6 +37,26 @@ public sealed class ReadOnlyTxnTests
             }
         );
 
+    [Fact]
+    public async Task A_transaction_whose_data_has_outgrown_its_estimate_waits_for_memory()
+    {
+        await using var cluster = await StartAsync(0, spare: 1);
+        await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0]), TimeProvider.System);
+        var flow = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System);
+        var service = new KvService(ClientApi.OptionsOf(member.Options), member.Identity, member.Loop, flow);
+        var caller = new RpcCall(new DefaultHttpContext(), MethodRows.Table.Find("/etcdserverpb.KV/Txn")!);
+        var value = ByteString.CopyFrom(new byte[300_000]);
+        await service.PutAsync(new() { Key = Key, Value = value }, caller);
+        var memory = await caller.AcquireAsync(flow.Bytes.Responses, 1 << 20);
+
+        var read = service.TxnAsync(new() { Success = { Get() } }, caller).AsTask();
+        await Wait.UntilAsync(() => read.IsCompleted || flow.Bytes.Responses.Waiting > 0);
+        Assert.False(read.IsCompleted);
+        memory.Dispose();
+
+        Assert.Equal(value, Assert.IsType<TxnResponse>((await read).Message).Responses[0].ResponseRange.Kvs[0].Value);
+    }
+
     static RequestOp Get() => new() { RequestRange = new() { Key = Key } };
 
     /// <summary>

@@ -73,15 +73,16 @@ public sealed class LeaseTests
         machine.Grant(7, CenturiesInSeconds);
         Assert.Equal(new LeaseId(7), machine.Revoke(7).Revoked);
         var clock = new LeaseClock(tickMilliseconds: 100);
-        clock.Track(new(1), grantedSeconds: 60, remainingSeconds: 60, now: 0, extraTicks: 0);
+        clock.Track(Lease(1, 60), remainingSeconds: 60, now: 0, extraTicks: 0);
         for (var id = 2; id < 2 + Revoked; id++)
         {
-            clock.Track(new(id), CenturiesInSeconds, CenturiesInSeconds, now: 0, extraTicks: 0);
+            clock.Track(Lease(id, CenturiesInSeconds), CenturiesInSeconds, now: 0, extraTicks: 0);
             clock.Remove(new(id));
         }
         Assert.Equal(1, clock.Count);
         Assert.InRange(clock.Queued, 1, Revoked / 2);
-        Assert.Equal(new LeaseId(1), Assert.Single(clock.TakeExpired(now: 601, maxCount: 10)));
+        Assert.Equal(new LeaseId(1), clock.TakeExpired(now: 601));
+        Assert.Null(clock.TakeExpired(now: 601));
     }
 
     /// <summary>A request during tick 5 can arrive just before tick 6, so 2 s may not have passed at tick 25.</summary>
@@ -91,12 +92,28 @@ public sealed class LeaseTests
     public void A_lease_lasts_its_whole_TTL_when_its_request_arrives_at_the_end_of_a_tick(bool isRenewal)
     {
         var clock = new LeaseClock(tickMilliseconds: 100);
-        clock.Track(new(1), grantedSeconds: 2, remainingSeconds: 2, now: isRenewal ? 0 : 5, extraTicks: 0);
+        clock.Track(Lease(1, 2), remainingSeconds: 2, now: isRenewal ? 0 : 5, extraTicks: 0);
         if (isRenewal)
             clock.Renew(new(1), now: 5);
-        Assert.Empty(clock.TakeExpired(now: 25, maxCount: 10));
-        Assert.Single(clock.TakeExpired(now: 26, maxCount: 10));
+        Assert.Null(clock.TakeExpired(now: 25));
+        Assert.NotNull(clock.TakeExpired(now: 26));
     }
+
+    [Fact]
+    public void A_lease_does_not_wait_for_the_expired_leases_of_another_tenant()
+    {
+        var clock = new LeaseClock(tickMilliseconds: 100);
+        for (var id = 1; id < 100; id++)
+            clock.Track(Lease(id, 2, tenant: 1), remainingSeconds: 2, now: 0, extraTicks: 0);
+        clock.Track(Lease(100, 3, tenant: 2), remainingSeconds: 3, now: 0, extraTicks: 0);
+
+        long[] ticks = [30, 31, 31, 31];
+
+        Assert.Equal([1, 2, 100, 3], ticks.Select(now => clock.TakeExpired(now)!.Value.Value));
+    }
+
+    static LeaseInfo Lease(long id, long seconds, uint tenant = 0) =>
+        new(new LeaseId(id), seconds, remainingSeconds: 0) { Tenant = tenant };
 
     [Fact]
     public void Revoking_a_lease_without_keys_does_not_create_a_revision()

@@ -168,6 +168,23 @@ public sealed class SharedCapacityTests
         AssertShopIsServed();
     }
 
+    [Fact]
+    public void The_more_memory_a_tenant_uses_the_less_it_may_exceed_the_limit()
+    {
+        var names = CreateAttackers(3);
+        machine.TxnAs(names[0], Keys("k", 10, length: 1_000).Select(Put));
+        machine.TxnAs(names[1], Keys("k", 30, length: 1_000).Select(Put));
+        Fill(names[2], keyBytes: 1_000, valueBytes: 0);
+        machine.TxnAs(names[2], [DeletePrefix("k")]);
+
+        var bytes = names.ConvertAll(name =>
+            StatePressure.ToleranceFor(machine.View, MemoryBytes, machine.Tenant(name).Id)
+        );
+
+        Assert.InRange(bytes[1], 1, bytes[0] - 1);
+        Assert.Equal(0, bytes[2]);
+    }
+
     List<string> CreateAttackers(int count)
     {
         var names = Enumerable.Range(0, count).Select(number => $"evil{number}").ToList();
