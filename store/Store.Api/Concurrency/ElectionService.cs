@@ -53,19 +53,17 @@ public sealed class ElectionService(LockQueue queue)
 
     async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, long lease, RpcCall call)
     {
-        var key = LockQueue.Key(request.Name, call.Keyspace.Lease(lease));
-        var result = await queue.EnqueueAsync(key, request.Value, lease, call);
-        if (result.Message is not TxnResponse enqueued)
+        var (enqueued, result) = await queue.EnqueueAsync(request.Name, request.Value, lease, call);
+        if (enqueued is not var (key, revision, _))
             return result;
         var leader = new LeaderKey
         {
             Name = request.Name,
             Key = key,
-            Rev = LockQueue.CreateRevision(enqueued),
+            Rev = revision,
             Lease = lease,
         };
-        var isNewValue = !enqueued.Succeeded && enqueued.Responses[0].ResponseRange.Kvs[0].Value != request.Value;
-        if (isNewValue && await ProclaimAsync(leader, request.Value, call) is { Failed: true } failed)
+        if (enqueued.HasOtherValue && await ProclaimAsync(leader, request.Value, call) is { Failed: true } failed)
         {
             await queue.DequeueAsync(key, leader.Rev, call);
             return failed;

@@ -53,9 +53,14 @@ public sealed class LockQueue(
         ]);
 
     /// <summary>Creates an operation that reads the first key in the queue.</summary>
-    public static RequestOp First(ByteString name) => InQueue(name, RangeRequest.Types.SortOrder.Ascend);
+    public static RequestOp First(ByteString name, bool keysOnly = false) =>
+        InQueue(name, RangeRequest.Types.SortOrder.Ascend, keysOnly);
 
-    static RequestOp Get(ByteString key) => new() { RequestRange = new() { Key = key } };
+    static RequestOp Get(ByteString key, bool keysOnly) =>
+        new()
+        {
+            RequestRange = new() { Key = key, KeysOnly = keysOnly },
+        };
 
     static RequestOp Put(ByteString key, ByteString value, long lease) =>
         new()
@@ -70,30 +75,38 @@ public sealed class LockQueue(
 
     public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
 
-    /// <summary>Creates the key, or reads it if it already exists, and then runs the additional operations.</summary>
-    public Task<RpcResult> EnqueueAsync(
-        ByteString key,
-        ByteString value,
+    /// <summary>Creates the key unless it exists. The position is <c>null</c> if that fails.</summary>
+    /// <param name="value">The value of a candidate, or <c>null</c> for a lock.</param>
+    public async Task<(QueuePosition? Position, RpcResult Failure)> EnqueueAsync(
+        ByteString name,
+        ByteString? value,
         long lease,
-        RpcCall call,
-        params RequestOp[] additionalOperations
-    ) =>
-        RunAsync(
-            new()
-            {
-                Compare = { CreatedAt(key, 0) },
-                Success = { Put(key, value, lease), additionalOperations },
-                Failure = { Get(key), additionalOperations },
-            },
-            call
-        );
+        RpcCall call
+    )
+    {
+        var key = Key(name, call.Keyspace.Lease(lease));
+        RequestOp[] first = value is null ? [First(name, keysOnly: true)] : [];
+        var request = new TxnRequest
+        {
+            Compare = { CreatedAt(key, 0) },
+            Success = { Put(key, value ?? ByteString.Empty, lease), first },
+            Failure = { Get(key, keysOnly: value is null), first },
+        };
+        var result = await RunAsync(request, call);
+        return result.Message is TxnResponse response ? (PositionOf(key, value, response), default) : (null, result);
+    }
 
-    /// <summary>
-    /// Returns the key's create revision from the response of <see cref="EnqueueAsync"/>. The create revision
-    /// determines the key's position in the queue.
-    /// </summary>
-    public static long CreateRevision(TxnResponse enqueued) =>
-        enqueued.Succeeded ? enqueued.Header.Revision : enqueued.Responses[0].ResponseRange.Kvs[0].CreateRevision;
+    static QueuePosition PositionOf(ByteString key, ByteString? value, TxnResponse enqueued)
+    {
+        var existing = enqueued.Responses[0].ResponseRange?.Kvs[0];
+        var revision = existing?.CreateRevision ?? enqueued.Header.Revision;
+        return new QueuePosition(key, revision, enqueued.Header)
+        {
+            HoldsLock =
+                value is null && enqueued.Responses[1].ResponseRange.Kvs.All(first => first.CreateRevision == revision),
+            HasOtherValue = existing is not null && existing.Value != value,
+        };
+    }
 
     public Task<RpcResult> UpdateAsync(ByteString key, long revision, ByteString value, long lease, RpcCall call) =>
         RunAsync(new() { Compare = { CreatedAt(key, revision) }, Success = { Put(key, value, lease) } }, call);
@@ -138,9 +151,9 @@ public sealed class LockQueue(
     {
         while (true)
         {
-            var last = InQueue(name, RangeRequest.Types.SortOrder.Descend);
+            var last = InQueue(name, RangeRequest.Types.SortOrder.Descend, keysOnly: true);
             last.RequestRange.MaxCreateRevision = revision - 1;
-            var result = await RunAsync(new() { Success = { last, Get(key) } }, call);
+            var result = await RunAsync(new() { Success = { last, Get(key, keysOnly: true) } }, call);
             if (result.Message is not TxnResponse response)
                 return result;
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
@@ -242,7 +255,7 @@ public sealed class LockQueue(
             CreateRevision = revision,
         };
 
-    static RequestOp InQueue(ByteString name, RangeRequest.Types.SortOrder order) =>
+    static RequestOp InQueue(ByteString name, RangeRequest.Types.SortOrder order, bool keysOnly) =>
         new()
         {
             RequestRange = new()
@@ -250,6 +263,7 @@ public sealed class LockQueue(
                 Key = Prefix(name),
                 RangeEnd = PrefixEnd(name),
                 Limit = 1,
+                KeysOnly = keysOnly,
                 SortTarget = RangeRequest.Types.SortTarget.Create,
                 SortOrder = order,
             },
@@ -257,4 +271,17 @@ public sealed class LockQueue(
 
     /// <summary>Returns the range end for all keys with the prefix "name/".</summary>
     static ByteString PrefixEnd(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/' + 1]);
+}
+
+/// <summary>
+/// What a waiting call keeps. It contains no stored value, because a call can wait for days, and is charged only for
+/// the memory of its request.
+/// </summary>
+/// <param name="Revision">The key's create revision, which determines its position in the queue.</param>
+public sealed record QueuePosition(ByteString Key, long Revision, ResponseHeader Header)
+{
+    public bool HoldsLock { get; init; }
+
+    /// <summary>Whether a candidate was already in the queue, with a value that it must replace.</summary>
+    public bool HasOtherValue { get; init; }
 }

@@ -24,12 +24,10 @@ public sealed class LockService(LockQueue queue)
 
     async ValueTask<RpcResult> LockAsync(ByteString name, long lease, RpcCall call)
     {
-        var key = LockQueue.Key(name, call.Keyspace.Lease(lease));
-        var result = await queue.EnqueueAsync(key, ByteString.Empty, lease, call, LockQueue.First(name));
-        if (result.Message is not TxnResponse enqueued)
+        var (enqueued, result) = await queue.EnqueueAsync(name, value: null, lease, call);
+        if (enqueued is not var (key, revision, _))
             return result;
-        var revision = LockQueue.CreateRevision(enqueued);
-        if (enqueued.Responses[1].ResponseRange.Kvs is not [var first] || first.CreateRevision == revision)
+        if (enqueued.HoldsLock)
             return RpcResult.Of(new LockResponse { Header = enqueued.Header, Key = key });
         ResponseHeader? header = null;
         try

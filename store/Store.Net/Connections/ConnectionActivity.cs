@@ -18,8 +18,14 @@ public sealed class ConnectionActivity
     /// </summary>
     public int PartialRequests => Volatile.Read(ref partialRequests);
 
+    /// <summary>
+    /// Whether the client has yet to authenticate. Its requests are then no activity, because anyone with enough
+    /// addresses could keep all connections busy.
+    /// </summary>
+    public bool AwaitsLogin { get; set; }
+
     public bool IsIdleFor(TimeSpan time) =>
-        Volatile.Read(ref running) <= PartialRequests
+        (AwaitsLogin || Volatile.Read(ref running) <= PartialRequests)
         && Environment.TickCount64 - Volatile.Read(ref usedAt) >= time.TotalMilliseconds;
 
     /// <summary>Resets the idle timer.</summary>
@@ -33,7 +39,8 @@ public sealed class ConnectionActivity
 
     public void End()
     {
-        Touch();
+        if (!AwaitsLogin)
+            Touch();
         Interlocked.Decrement(ref running);
     }
 

@@ -173,6 +173,18 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         }
     }
 
+    internal bool TryGrow(ConnectionSlot slot, int bytes)
+    {
+        lock (gate)
+        {
+            if (!TryEvictFor(slot, bytes) || slot.Open?.List is null)
+                return false;
+            slot.Bytes += bytes;
+            openBytes += bytes;
+            return true;
+        }
+    }
+
     internal void Release(ConnectionSlot slot)
     {
         lock (gate)
@@ -206,7 +218,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
                 continue;
             }
             rotation.Enqueue(source);
-            if (TryEvictFor(slot))
+            if (TryEvictFor(slot, slot.Bytes))
             {
                 Admit(slot);
                 blocked = 0;
@@ -241,9 +253,9 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         paused = paused > RefundPerAdmission ? paused - RefundPerAdmission : TimeSpan.Zero;
     }
 
-    bool TryEvictFor(ConnectionSlot slot)
+    bool TryEvictFor(ConnectionSlot slot, int bytes)
     {
-        while (openBytes + slot.Bytes > maxBytes / 4 * 3 || open.Count >= maxDescriptors * 3L / 4)
+        while (openBytes + bytes > maxBytes / 4 * 3 || open.Count >= maxDescriptors * 3L / 4)
         {
             var own = open.CountOf(slot.Source);
             if ((FindIdle(own) ?? FindExcess(own)) is not { } victim)

@@ -92,6 +92,9 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
     /// <summary>Records that the caller logs the reason for closing in a message of its own.</summary>
     internal void MarkCloseLogged() => Volatile.Write(ref isCloseLogged, true);
 
+    /// <summary>Raises the memory of an open connection. Returns <c>false</c> if there is no room.</summary>
+    internal bool TryGrowTo(int bytes) => bytes <= Bytes || limit.TryGrow(this, bytes - Bytes);
+
     internal void Release() => limit.Release(this);
 
     static IPAddress SourceOf(EndPoint? remote)

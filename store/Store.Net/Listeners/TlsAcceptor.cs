@@ -23,6 +23,15 @@ namespace Store.Net.Listeners;
 /// <param name="side">Either "client" or "peer", for use in log messages.</param>
 public sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger logger)
 {
+    /// <summary>The limit for a client's handshake, which has room for several intermediate certificates.</summary>
+    const int MaxHandshakeBytes = 24 << 10;
+
+    /// <summary>The size of a handshake that <see cref="ConnectionLimit.TlsBytes"/> covers.</summary>
+    const int UsualHandshakeBytes = 4 << 10;
+
+    /// <summary>The memory for one byte of a parsed certificate that consists of short names.</summary>
+    const int MemoryPerCertificateByte = 32;
+
     readonly TokenBucket rejections = TokenBucket.ForLogLines(TimeProvider.System);
     readonly TokenBucket abandonments = TokenBucket.ForLogLines(TimeProvider.System);
 
@@ -92,6 +101,10 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
             handshake.Error = "tls: client didn't provide a certificate";
             return false;
         }
+        if (
+            !Admits(connection, chain.ChainPolicy.ExtraStore.Append(certificate).Sum(each => each.RawDataMemory.Length))
+        )
+            return false;
         var validated = ChainValidator.Validate(chain, material.TrustedCAs);
         handshake.Error = CertificateValidator.Validate(certificate, validated, material, names);
         if (handshake.Error is not null)
@@ -101,10 +114,25 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         return true;
     }
 
+    /// <summary>Charges a connection for the memory of a large handshake, or rejects it.</summary>
+    static bool Admits(ConnectionContext connection, long bytes)
+    {
+        var slot = connection.Features.GetRequiredFeature<ConnectionSlot>();
+        var memory = ConnectionLimit.TlsBytes + MemoryPerCertificateByte * (bytes - UsualHandshakeBytes);
+        if (bytes <= MaxHandshakeBytes && slot.TryGrowTo((int)memory))
+            return true;
+        connection.Features.Get<Handshake>()!.Error =
+            bytes > MaxHandshakeBytes
+                ? $"the handshake exceeds {MaxHandshakeBytes >> 10} KiB; use a smaller certificate chain"
+                : "too many connections";
+        return false;
+    }
+
     async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var handshake = connection.Features.Get<Handshake>()!;
         handshake.Deadline?.Dispose();
+        handshake.Reader?.Dispose();
         connection.Features.GetRequiredFeature<ConnectionSlot>().ReleaseHandshakePermit();
         handshake.Error = await ValidateAddressAsync(connection);
         if (handshake.Error is not null)
@@ -153,6 +181,12 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
                 connection.Abort,
                 TimeProvider.System
             );
+            using var reader = handshake.Reader = new HandshakeReader(
+                connection.Transport,
+                bytes => Admits(connection, bytes),
+                connection.Features.Get<HandshakeTurn>()
+            );
+            connection.Transport = reader;
             await StartHandshake(connection, slot, next);
         }
         if (handshake.Done)
@@ -227,6 +261,8 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         /// The current deadline, which first covers the ClientHello and then the rest of the handshake.
         /// </summary>
         public ReadDeadline? Deadline { get; set; }
+
+        public HandshakeReader? Reader { get; set; }
 
         public string? Error { get; set; }
 

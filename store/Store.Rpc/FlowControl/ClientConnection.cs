@@ -238,7 +238,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
             known = new(token, clients.GetOrAdd("user " + user, user));
     }
 
-    static string AddressOf(ConnectionContext connection)
+    internal static string AddressOf(ConnectionContext connection)
     {
         if (connection.RemoteEndPoint is not IPEndPoint { Address: var address })
             return "local";

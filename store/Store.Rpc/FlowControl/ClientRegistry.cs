@@ -5,11 +5,12 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Store.Net.Listeners;
 
 namespace Store.Rpc.FlowControl;
 
 /// <summary>Maps names to <see cref="Client"/> objects, so that all connections of a client share its limits.</summary>
-public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, TimeProvider time)
+public sealed class ClientRegistry(Scheduler scheduler, ClientMemory memory, TimeProvider time)
 {
     /// <summary>
     /// The number of clients above which idle clients are evicted. Eviction discards the client's usage history in the
@@ -33,6 +34,9 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
     /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
     public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
 
+    /// <summary>Returns whether a new connection must authenticate to be safe from eviction.</summary>
+    public Func<bool> RequiresLogin { get; init; } = static () => false;
+
     public Client GetOrAdd(string name, string? user)
     {
         EvictIfDue();
@@ -40,6 +44,21 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
         client.LastSeenTimestamp = time.GetTimestamp();
         return client;
     }
+
+    /// <summary>Adds the connection middleware that must see the input before TLS does.</summary>
+    public void UsePacing(ListenOptions listen) =>
+        listen.Use(next =>
+            connection =>
+            {
+                connection.Transport = new PacedReader(connection.Transport, scheduler.Input, () =>
+                    OwnerOf(connection)
+                );
+                connection.Features.Set<HandshakeTurn>(async () =>
+                    await scheduler.Handshakes.AcquireAsync(OwnerOf(connection), cost: 1, connection.ConnectionClosed)
+                );
+                return next(connection);
+            }
+        );
 
     /// <summary>
     /// Adds connection middleware that attaches a <see cref="ClientConnection"/> to each connection and its requests.
@@ -52,11 +71,12 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
                 using var account = client.Memory;
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
+                client.Activity.AwaitsLogin = RequiresLogin();
                 if (UsesHttp2(listen, connection))
                     connection.Transport = new BackpressureTransport(
                         connection.Transport,
                         client,
-                        requests,
+                        scheduler.Seats,
                         connection.ConnectionClosed
                     );
                 account.EnterConnectionContext();
@@ -71,6 +91,10 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
                 }
             }
         );
+
+    Client OwnerOf(ConnectionContext connection) =>
+        connection.Features.Get<ClientConnection>()?.CurrentClient
+        ?? GetOrAdd(ClientConnection.AddressOf(connection), user: null);
 
     /// <summary>
     /// Returns whether a connection uses HTTP/2. On a plaintext port, the connection preface has already selected the

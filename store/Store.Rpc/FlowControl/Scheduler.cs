@@ -31,6 +31,8 @@ public sealed class Scheduler
         var threads = Math.Max(1, Environment.ProcessorCount / 2);
         Seats = new FairLimiter(seats, time) { Preempts = preempts };
         Scans = new FairLimiter(new FairLimits(Shared: threads, Total: threads + 1), time) { ChargesTime = true };
+        Input = new FairLimiter(new FairLimits(4 * threads, 4 * threads), time);
+        Handshakes = new FairLimiter(new FairLimits(threads, threads), time) { ChargesTime = true };
         Passwords = new FairLimiter(new FairLimits(threads, threads), time) { ChargesTime = true };
     }
 
@@ -42,6 +44,12 @@ public sealed class Scheduler
 
     /// <summary>The threads for bcrypt. They are separate because unauthenticated clients can occupy them.</summary>
     public FairLimiter Passwords { get; }
+
+    /// <summary>The threads that validate client certificates, which must work during a flood of logins.</summary>
+    public FairLimiter Handshakes { get; }
+
+    /// <summary>The turns of a <see cref="PacedReader"/>.</summary>
+    public FairLimiter Input { get; }
 
     public static long SeatsFor(long bytes) => 1 + bytes / SeatBytes;
 

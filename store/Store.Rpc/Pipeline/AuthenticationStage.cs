@@ -31,6 +31,8 @@ sealed class AuthenticationStage(AccessControl access) : RpcStage
     {
         var caller = await access.AuthenticateAsync(call.Http);
         call.Credentials = caller.Credentials;
+        if (caller.Error == StoreError.None && !caller.Credentials.IsAnonymous)
+            call.Connection?.Activity.AwaitsLogin = false;
         return caller.Error == StoreError.None ? default : call.Method.Denial(caller.Error);
     }
 }

@@ -58,8 +58,9 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             name => member.Loop.View.Auth.Tenants.WithServerName(name),
             logging.CreateLogger("Store.Listener")
         );
-        var clients = new ClientRegistry(flow.Scheduler.Seats, flow.Memory, TimeProvider.System)
+        var clients = new ClientRegistry(flow.Scheduler, flow.Memory, TimeProvider.System)
         {
+            RequiresLogin = () => member.Loop.View.Auth.Enabled,
             FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
             Endpoints = new EndpointConnections(id =>
                 member.Loop.View.Auth.Tenants.Find(id) is { } tenant ? endpoints.HostOf(tenant) : null
@@ -210,6 +211,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                     _ => HttpProtocols.Http1AndHttp2,
                 };
                 KestrelCloseReasons.Use(listen);
+                clients?.UsePacing(listen);
                 OutputBatching.Use(listen, () =>
                 {
                     if (protocol == ClientProtocol.Tls)

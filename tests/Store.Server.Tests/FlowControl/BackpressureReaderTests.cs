@@ -15,9 +15,7 @@ public sealed class BackpressureReaderTests : IDisposable
         DataFrame = 0;
     static readonly FlowControlOptions Options = new() { RequestsPerClient = 16 };
 
-    readonly FairLimiter requests = new FlowController(Options, MemoryBudget.Default, 1 << 20, TimeProvider.System)
-        .Scheduler
-        .Seats;
+    readonly FairLimiter requests;
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
     readonly CancellationTokenSource closed = new();
     readonly ClientConnection client;
@@ -26,7 +24,9 @@ public sealed class BackpressureReaderTests : IDisposable
 
     public BackpressureReaderTests()
     {
-        var clients = new ClientRegistry(requests, new(64 << 20), TimeProvider.System);
+        var scheduler = new FlowController(Options, MemoryBudget.Default, 1 << 20, TimeProvider.System).Scheduler;
+        requests = scheduler.Seats;
+        var clients = new ClientRegistry(scheduler, new(64 << 20), TimeProvider.System);
         client = new(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) }, clients);
         input = new(pipe.Reader, client, requests, closed.Token);
     }

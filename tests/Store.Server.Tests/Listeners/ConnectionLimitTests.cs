@@ -63,6 +63,29 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public async Task A_busy_connection_that_has_not_authenticated_is_evicted()
+    {
+        var limit = CreateLimit();
+        var open = await FillAsync(limit, "10.0.0.1");
+        open[1].Slot.Activity.AwaitsLogin = true;
+
+        Assert.True(new Connection(limit, "10.0.0.1").Slot.AdmitAsync(OpenBytes).IsCompleted);
+        Assert.Equal([false, true, false, false], open.Select(connection => connection.IsAborted));
+    }
+
+    [Fact]
+    public async Task A_connection_with_a_large_certificate_needs_the_room_of_several()
+    {
+        var limit = CreateLimit();
+        var open = await FillAsync(limit, "10.0.0.1");
+        Assert.False(open[0].Slot.TryGrowTo(2 * OpenBytes));
+        open[1].Slot.Release();
+
+        Assert.True(open[0].Slot.TryGrowTo(2 * OpenBytes));
+        Assert.False(new Connection(limit, "10.0.0.1").Slot.AdmitAsync(OpenBytes).IsCompleted);
+    }
+
+    [Fact]
     public async Task A_source_that_occupies_all_slots_does_not_block_another_source()
     {
         var limit = CreateLimit();

@@ -89,6 +89,18 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         }
     }
 
+    [Theory]
+    [InlineData(1_000, true)]
+    [InlineData(5_000, false)]
+    public async Task The_size_of_a_client_certificate_is_limited(int names, bool isServed)
+    {
+        var tenant = $"large{names}";
+        await CreateAsync(tenant, ca.Pem);
+        using var certificate = ca.Sign(tenant, hosts: [.. Enumerable.Range(0, names).Select(name => $"host{name}")]);
+
+        Assert.Equal(isServed, await IsServedAsync(Handler(certificate), $"{tenant}.test"));
+    }
+
     [Fact]
     public async Task A_changed_endpoint_applies_to_the_next_handshake()
     {

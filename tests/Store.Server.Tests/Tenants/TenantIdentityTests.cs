@@ -97,7 +97,7 @@ public sealed class TenantIdentityTests
         var connection = new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
         connection.Features.Set(isPinned ? new VirtualHost(7, null) : null);
         connection.Features.Set(commonName is null ? null : new ClientCertificateName(commonName));
-        var clients = new ClientRegistry(flow.Scheduler.Seats, flow.Memory, TimeProvider.System)
+        var clients = new ClientRegistry(flow.Scheduler, flow.Memory, TimeProvider.System)
         {
             FindShare = features => flow.Tenants.OfCertificate(features, AuthView.Initial),
         };

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Grpc.Core;
+using Store.Net.Listeners;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 using static Testing.State.Operations;
@@ -170,6 +172,50 @@ public sealed class TenantNeighborTests : IAsyncLifetime
 
         async Task<long> WrittenAsync() =>
             (await cluster.Root.Tenants.ListAsync(new(), Soon)).Tenants[0].Load.WrittenBytes;
+    }
+
+    /// <summary>Together, the values would exceed the memory budget.</summary>
+    [Fact]
+    public async Task Waiting_candidates_do_not_keep_the_values_that_they_have_replaced()
+    {
+        var evil = await cluster.CreateTenantAsync("evil", new() { WriteBytesPerSecond = -1 });
+        var election = new Protocol.V3electionpb.Election.ElectionClient(evil.Invoker);
+        var value = new string('v', 1_500_000);
+        await evil.PutAsync("e/0");
+        await evil.Leases.LeaseGrantAsync(new() { ID = 7, TTL = 600 }, Soon);
+        for (var i = 0; i < 280; i++)
+        {
+            var revision = await evil.PutAsync("e/7", value);
+            unread.Add(election.CampaignAsync(new() { Name = Machine.Text("e"), Lease = 7 }, cancellationToken: Token));
+            var replaced = Soon;
+            while ((await shop.Kv.RangeAsync(Prefix("k"), replaced)).Header.Revision == revision) { }
+        }
+    }
+
+    [Fact]
+    public async Task A_flood_of_frames_does_not_occupy_all_threads()
+    {
+        byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        byte[] unknown = [0, 0, 0, 0x50, 0, 0, 0, 0, 0];
+        byte[] frames = [.. Enumerable.Repeat(unknown, 100_000).SelectMany(frame => frame)];
+        using var done = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var floods = Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Task.Run(FloodAsync, Token)));
+
+        var all = Soon;
+        for (var i = 0; i < 50; i++)
+            await shop.Kv.TxnAsync(Txn([AuthMachine.Put("k")]), all);
+
+        await done.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => floods);
+
+        async Task FloodAsync()
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, Member.ClientPort, done.Token);
+            await socket.SendAsync((byte[])[.. ProtocolPreface.Http2, .. settings], done.Token);
+            while (true)
+                await socket.SendAsync(frames, done.Token);
+        }
     }
 
     [Fact]
