@@ -45,7 +45,7 @@ public sealed class WatchService(
             Limiter = flow.Scheduler.Seats.For(http),
 
             WatchLimit = new(call, node),
-            DiskLimiter = flow.Scheduler.Scans.For(http),
+            ScanLimiter = flow.Scheduler.Scans.For(http),
             Memory = call.Connection?.Memory,
             CurrentKeyspace = () => KeyspaceOf(node.View, call.Tenant?.Id ?? 0),
         };

@@ -45,6 +45,9 @@ sealed class WatchSession : IDisposable
     /// <summary>Whether the next events must be read from disk.</summary>
     bool readsDisk;
 
+    /// <summary>Whether the next iteration needs a permit from the <see cref="ScanLimiter"/>.</summary>
+    bool isScan;
+
     /// <summary>Creates a session and opens its stream on the watch feed.</summary>
     /// <param name="isAuthorized">
     /// A callback that runs before each write. If it returns <c>false</c>, the session stops.
@@ -75,8 +78,8 @@ sealed class WatchSession : IDisposable
     /// <summary>The watch limit of the client's tenant, or <c>null</c> for no limit.</summary>
     public TenantWatchLimit? WatchLimit { get; init; }
 
-    /// <summary>The limiter for iterations that read events from disk.</summary>
-    public ClientLimiter DiskLimiter { get; init; }
+    /// <summary>The limiter for iterations that read from disk or have many matches.</summary>
+    public ClientLimiter ScanLimiter { get; init; }
 
     /// <summary>
     /// The memory account that is charged for watchers and queued requests, or <c>null</c> for no limit.
@@ -125,19 +128,18 @@ sealed class WatchSession : IDisposable
         {
             if (Memory is not null && !await Memory.WaitForCapacityAsync(TimeSpan.MaxValue, cancellationToken))
                 return;
-            var limiter = Limiter;
-            if (readsDisk)
-            {
-                // Yield to other queued work, because the previous iterations may have completed without waiting for a
-                // write.
+            isScan = readsDisk || stream.NeedsScan || (isScan && stream.PostponedBytes > 0);
+
+            // Yield to other queued work, because the previous iterations may have completed without waiting for a
+            // write.
+            if (isScan)
                 await Task.Yield();
+            if (readsDisk)
                 await output.ReserveMemoryAsync(cancellationToken);
-                limiter = DiskLimiter;
-            }
             else if (stream.PostponedBytes > 0)
                 await output.ReserveMemoryAsync(stream.PostponedBytes, cancellationToken);
             bool more;
-            using (await limiter.AcquireAsync(cancellationToken))
+            using (await (isScan ? ScanLimiter : Limiter).AcquireAsync(cancellationToken))
                 more = RunIteration();
             if (stream.IsOverloaded)
                 throw StatusMapping.ToException(StoreError.TooManyRequests);
@@ -199,7 +201,8 @@ sealed class WatchSession : IDisposable
         var more = stream.Pull(
             history,
             responses,
-            output.HasMemoryPermit ? long.MaxValue : WatchOutput.SmallBatchBytes
+            output.HasMemoryPermit ? long.MaxValue : WatchOutput.SmallBatchBytes,
+            isQuick: !isScan
         );
         ChargeWatchers();
         readsDisk = more && stream.ReadsDisk(history);

@@ -17,6 +17,9 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     /// <summary>The memory used by one event in a watcher group's list, in bytes.</summary>
     const int BytesPerMatch = 48;
 
+    /// <summary>The number of matches that take about a millisecond.</summary>
+    const int MaxQuickMatches = 2_000;
+
     /// <summary>The groups that watch the key of the current change.</summary>
     readonly List<WatcherGroup> matched = [];
 
@@ -24,6 +27,10 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     readonly List<WatcherGroup> touched = [];
 
     long maxPullBytes;
+
+    /// <summary>Whether the current pull must give up instead of taking long.</summary>
+    bool isQuick;
+    long matches;
 
     /// <summary>The size of the groups' event lists in the current pull, in bytes.</summary>
     long matchBytes;
@@ -43,12 +50,18 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     /// <inheritdoc cref="WatchStream.IsOverloaded"/>
     public bool IsOverloaded => matchBytes > limits.MaxMatchBytes;
 
+    /// <inheritdoc cref="WatchStream.NeedsScan"/>
+    public bool NeedsScan { get; private set; }
+
     public int MaxRevisions => limits.MaxBatchRevisions;
 
-    public void BeginPull(long maxBytes)
+    public void BeginPull(long maxBytes, bool isQuick)
     {
+        this.isQuick = isQuick;
+        NeedsScan = false;
         maxPullBytes = maxBytes;
         matchBytes = 0;
+        matches = 0;
         loadedBytes = 0;
         PulledBytes = 0;
         PostponedBytes = 0;
@@ -67,14 +80,14 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
         Revision? stoppedAfter = null;
         foreach (var change in changes)
         {
-            for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
+            for (var i = 0; i < change.Events.Count && !IsOverloaded && !NeedsScan; i++)
             {
                 var size = Add(change.Events[i], history, forCatchingUp);
                 eventBytes += size;
                 largestEvent = Math.Max(largestEvent, size);
             }
             scanned += change.Events.Count;
-            if (ReachesLimit(eventBytes, scanned))
+            if (NeedsScan || ReachesLimit(eventBytes, scanned))
             {
                 stoppedAfter = change.Revision;
                 break;
@@ -82,7 +95,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
         }
 
         var bytes = eventBytes + matchBytes - matchBytesBefore;
-        var isPostponed = bytes > maxPullBytes || largestEvent > maxPullBytes / 2 || IsOverloaded;
+        var isPostponed = bytes > maxPullBytes || largestEvent > maxPullBytes / 2 || IsOverloaded || NeedsScan;
         if (isPostponed)
             Discard(bytes);
         else
@@ -135,7 +148,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
         foreach (var group in touched)
             group.Found = null;
         touched.Clear();
-        PostponedBytes = Math.Max(PostponedBytes, bytes);
+        PostponedBytes = NeedsScan ? 0 : Math.Max(PostponedBytes, bytes);
     }
 
     /// <summary>
@@ -145,6 +158,8 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     {
         matched.Clear();
         watchers.Match(stored.Key.Span, matched);
+        matches += matched.Count;
+        NeedsScan |= isQuick && matches > MaxQuickMatches;
         foreach (var group in matched)
         {
             if (group.Found is not null || !group.Has(forCatchingUp))
@@ -177,7 +192,8 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
             return new WatchEvent(stored, null);
         if (stored.Previous is not null || !matched.Exists(static group => group.NeedsPrevious))
             return new WatchEvent(stored, stored.Previous);
-        var change = new WatchEvent(stored, history.Previous(stored));
+        NeedsScan = isQuick;
+        var change = new WatchEvent(stored, NeedsScan ? null : history.Previous(stored));
         // A single revision can delete every key, so its previous values can be as large as the entire store.
         loadedBytes += change.PreviousBytes;
         return loadedBytes > Math.Min(MaxPreviousBytes, maxPullBytes / 2) ? change.WithoutPrevious(history) : change;

@@ -90,9 +90,9 @@ sealed class WatchCursors(WatcherSet watchers, WatchBatch batch)
         SkipCatchingUp(history);
     }
 
-    public void BeginPull(IEventHistory history, long maxBytes)
+    public void BeginPull(IEventHistory history, long maxBytes, bool isQuick)
     {
-        batch.BeginPull(maxBytes);
+        batch.BeginPull(maxBytes, isQuick);
         // Read this once and before any events. A revision that was already published cannot become incomplete.
         incomplete = history.Incomplete;
     }

@@ -105,6 +105,12 @@ public sealed class WatchStream
     public long PostponedBytes => batch.PostponedBytes;
 
     /// <summary>
+    /// Whether the last <see cref="Pull"/> call was quick, and postponed a batch because it has many matches or needs
+    /// previous values from disk. The size of that batch is not known yet.
+    /// </summary>
+    public bool NeedsScan => batch.NeedsScan;
+
+    /// <summary>
     /// Whether a single revision matches too many overlapping watchers to be delivered. The stream must then be closed.
     /// </summary>
     public bool IsOverloaded => batch.IsOverloaded;
@@ -218,10 +224,16 @@ public sealed class WatchStream
     /// The size limit for one batch. A batch is postponed to a later call if it exceeds the limit or if one of its
     /// events exceeds half of the limit. This way, a stream retains no events while it waits for memory.
     /// </param>
-    public bool Pull(IEventHistory history, List<WatchReply> replies, long maxBytes = long.MaxValue)
+    /// <param name="isQuick">Whether to postpone a batch that takes long. See <see cref="NeedsScan"/>.</param>
+    public bool Pull(
+        IEventHistory history,
+        List<WatchReply> replies,
+        long maxBytes = long.MaxValue,
+        bool isQuick = false
+    )
     {
         PullControlReplies(replies);
-        cursors.BeginPull(history, maxBytes);
+        cursors.BeginPull(history, maxBytes, isQuick);
         cursors.PullSynced(history, replies);
         if (cursors.PullCatchingUp(history, replies))
             progress.OnReported(cursors.Position);

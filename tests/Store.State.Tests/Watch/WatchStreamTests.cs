@@ -227,6 +227,28 @@ public sealed class WatchStreamTests
         Assert.InRange(responses[^1].Events![0].ReadPrevious().Length, 500_000, stream.PulledBytes);
     }
 
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(1, true, true)]
+    [InlineData(3_000, false, true)]
+    public void A_quick_pull_leaves_old_values_and_many_matches_to_a_scan(int ranges, bool withPrevious, bool isScan)
+    {
+        Write(("a", "1"));
+        var stream = new WatchStream(hub, WatchLimits.Default, () => { });
+        for (var i = 0; i < ranges; i++)
+            stream.Create(new(WatchRange.Create("a"u8, Machine.Text($"b{i}").Span), 0, 0) { PrevKv = withPrevious });
+        stream.PullControlReplies([]);
+        Write(("a", null));
+        stream.Advance();
+        List<WatchReply> responses = [];
+
+        Assert.Equal(isScan, stream.Pull(history, responses, isQuick: true));
+        Assert.Equal((isScan, isScan), (stream.NeedsScan, responses.Count == 0));
+
+        Assert.False(stream.Pull(history, responses));
+        Assert.Equal((false, ranges), (stream.NeedsScan, responses.Count));
+    }
+
     [Fact]
     public void A_progress_response_is_sent_after_all_earlier_events()
     {
