@@ -79,7 +79,9 @@ sealed class HistoryTrimmer(
         );
         var trim = policy.TrimUnderPressure(view, () => RevisionAt(view, RecentAge));
         relieved =
-            trim is null && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes
+            trim is null
+            && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes
+            && StatePressure.CanRetainHistory(view, policy.MaxResidentBytes)
                 ? (view.Applied, view.IsCompacting)
                 : null;
         if (trim is not null && (warnedAt is not { } last || time.GetElapsedTime(last) >= WarningInterval))

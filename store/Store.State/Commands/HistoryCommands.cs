@@ -18,7 +18,7 @@ static class HistoryCommands
             {
                 Operation = Operation.Compaction,
                 FeatureLevel = StateFormat.First,
-                Prepare = (command, settings) => command.RetainHistory = settings.RetainsHistory(),
+                Prepare = (command, settings) => command.RetainHistory = settings.RetainsHistory(command),
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,

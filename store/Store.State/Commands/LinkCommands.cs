@@ -41,7 +41,7 @@ static class LinkCommands
     {
         if (command.Replication.Step is not { } step)
             return;
-        command.RetainHistory = settings.RetainsHistory();
+        command.RetainHistory = settings.RetainsHistory(command);
         // Only a batch without a revision of its own can be a large revision. See DecodedBatch.IsOneRevisionAbove.
         if (step is { Tenant: 0 } and ({ Batch.Revision: 0 } or { Fragment.IsLast: true }))
             command.SliceKeys = settings.SliceKeys;

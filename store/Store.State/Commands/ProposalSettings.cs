@@ -1,3 +1,4 @@
+using Store.Protocol.Replicated;
 using Store.State.Leases;
 
 namespace Store.State.Commands;
@@ -12,5 +13,5 @@ readonly record struct ProposalSettings(
     long MaxDeletedKeys,
     long MinLeaseTtlSeconds,
     LeaseId NewLeaseId,
-    Func<bool> RetainsHistory
+    Func<Command, bool> RetainsHistory
 );

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Store.State.Mvcc;
 
 namespace Store.State.EtcdFormat;
@@ -80,19 +79,8 @@ public sealed class BackendChain
     /// <summary>
     /// The leases from earlier backups in the chain, for use as <see cref="RestoreOptions.FormerLeases"/>.
     /// </summary>
-    public IReadOnlyList<BackendPair>? FormerLeases
-    {
-        get
-        {
-            if (until == links[^1].To)
-                return null;
-            var leases = new Dictionary<long, BackendPair>(SeededHash.Comparer);
-            foreach (var pair in links.SkipLast(1).SelectMany(link => link.Read(BackendKeys.Lease)))
-                if (pair.Key.Length == sizeof(long))
-                    leases[BinaryPrimitives.ReadInt64BigEndian(pair.Key.Span)] = pair;
-            return [.. leases.Values];
-        }
-    }
+    public IEnumerable<BackendPair>? FormerLeases =>
+        until == links[^1].To ? null : links.SkipLast(1).SelectMany(link => link.Read(BackendKeys.Lease));
 
     public IEnumerable<BackendPair> Read(string bucket) =>
         bucket switch

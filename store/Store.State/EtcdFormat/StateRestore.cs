@@ -20,7 +20,7 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// missing from the current bucket. The value is <c>null</c> if the keys and the leases are from the same point in
     /// time. In that case, a key whose lease is missing never expires.
     /// </summary>
-    public IReadOnlyList<BackendPair>? FormerLeases { get; init; }
+    public IEnumerable<BackendPair>? FormerLeases { get; init; }
 
     /// <summary>
     /// The highest revision that the cluster being restored has already issued. The snapshot's revision is raised to
@@ -169,7 +169,10 @@ public sealed class StateRestore
         var lookup = keys.GetAlternateLookup<ReadOnlySpan<byte>>();
         lookup.TryGetValue(fields.Key, out var previous);
         var row = Row.Encode(fields, tombstone, previous.Id, space.SupersededBytes);
-        lookup[fields.Key] = tombstone ? default : new(id, cost, fields.Lease);
+        if (tombstone)
+            lookup.Remove(fields.Key);
+        else
+            lookup[fields.Key] = new(id, cost, fields.Lease);
         space = space with
         {
             PutBytes = space.PutBytes + cost,
@@ -180,15 +183,17 @@ public sealed class StateRestore
         batch.Put(Table.Revisions, Row.EngineKey(id), row);
     }
 
-    int AddLeases(IEnumerable<BackendPair> pairs, IReadOnlyList<BackendPair>? former)
+    int AddLeases(IEnumerable<BackendPair> pairs, IEnumerable<BackendPair>? former)
     {
         var leases = pairs.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
         if (former is not null)
         {
-            var before = former.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
+            var missing = new HashSet<LeaseId>();
             foreach (var (key, id) in keys.Select(each => (each.Key, new LeaseId(each.Value.Lease))))
-                if (id.Value != 0 && !leases.ContainsKey(id))
-                    leases[id] = before.GetValueOrDefault(id) ?? LostLease(id, key);
+                if (id.Value != 0 && !leases.ContainsKey(id) && missing.Add(id))
+                    leases[id] = LostLease(id, key);
+            foreach (var lease in former.Select(BackendRows.Lease).Where(lease => missing.Contains(lease.Id)))
+                leases[lease.Id] = lease;
         }
         foreach (var lease in leases.Values.OrderBy(lease => lease.Id.Value))
             LeaseTable.Save(
@@ -242,7 +247,6 @@ public sealed class StateRestore
     }
 
     /// <summary>The latest put of a key.</summary>
-    /// <param name="Id">The row ID of the put. Not set if the key is deleted.</param>
     readonly record struct LatestPut(RowId Id, int Cost, long Lease);
 
     sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>

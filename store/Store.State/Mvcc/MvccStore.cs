@@ -311,7 +311,11 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
                 break;
             }
             var fields = Row.Fields(row);
-            IndexChange(index.Find(fields.Key), fields.Key, id, fields, Row.IsTombstone(row));
+            var old = index.Find(fields.Key);
+            IndexChange(old, fields.Key, id, fields, Row.IsTombstone(row));
+            // A restored chain of backups has hours of compacted history, which need not fit into memory.
+            if (old is not null && id.Main.Value < Floors.Lowest)
+                Trim(fields.Key, Floors.Lowest);
         }
         var restored = new RestoredKeys(attachKey, Floors.Lowest, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);

@@ -35,8 +35,9 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
 
     /// <summary>Returns the next command that frees space, or <c>null</c> if there is enough.</summary>
     /// <param name="recent">
-    /// Returns a revision that is a few seconds old. Later history is removed only to free memory, because watchers and
-    /// the backup agent may not have read it yet.
+    /// Returns a revision that is a few seconds old. Watchers and the backup agent may not have read later history yet,
+    /// and a gap would end the incremental backups of all tenants. A tenant that fills the memory sooner must therefore
+    /// wait (see <see cref="StatePressure.OutrunsTrimming"/>).
     /// </param>
     public TrimHistory? TrimUnderPressure(StateView view, Func<long> recent)
     {
@@ -46,9 +47,9 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
             var compactsShared = AutoCompacts && StatePressure.CompactionTarget(view, MaxResidentBytes) is not null;
             var compactsTenants = StatePressure.IsHistoryWorthCompacting(view, MaxResidentBytes);
             if (Largest(view, MemoryPerByte(view), compactsShared, compactsTenants) is { } trim)
-                return trim;
+                return trim.Keyspace == 0 ? trim : UpTo(recent(), trim, view);
             // Small remainders are below the resolution of the ledgers.
-            if (Expire(view, view.Revision.Value) is { } rest)
+            if (Expire(view, view.Auth.Tenants.IsInUse ? recent() : view.Revision.Value) is { } rest)
                 return rest;
         }
         if (
@@ -56,8 +57,13 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
             || Largest(view, _ => 1, compactsShared: false, compactsTenants: true) is not { } next
         )
             return null;
-        next.Revision = Math.Min(next.Revision, recent());
-        return next.Revision > view.HistoryFloors.At(FirstKey(view, next.Keyspace)) ? next : null;
+        return UpTo(recent(), next, view);
+    }
+
+    static TrimHistory? UpTo(long revision, TrimHistory trim, StateView view)
+    {
+        trim.Revision = Math.Min(trim.Revision, revision);
+        return trim.Revision > view.HistoryFloors.At(FirstKey(view, trim.Keyspace)) ? trim : null;
     }
 
     /// <summary>

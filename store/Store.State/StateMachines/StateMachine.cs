@@ -313,7 +313,13 @@ public sealed class StateMachine
         return result;
     }
 
-    bool RetainsHistory() => options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
+    /// <summary>A tenant's history is removed only by <see cref="RetentionPolicy"/>, which protects backups.</summary>
+    bool RetainsHistory(Command command) =>
+        options.RetainsHistory
+        && (
+            View.Auth.TenantOf(command.Username) is not null
+            || StatePressure.CanRetainHistory(View, options.MaxResidentBytes)
+        );
 
     ViewSources CreateSources() => new(engine, options.EventTailBytes, options.ValueCacheBytes);
 

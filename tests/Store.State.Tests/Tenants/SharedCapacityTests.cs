@@ -143,10 +143,8 @@ public sealed class SharedCapacityTests
         machine.Reopen();
         Assert.Equal(counted, machine.View.HistoryMemory);
 
-        var trim = new RetentionPolicy(long.MaxValue, MemoryBytes, AutoCompacts: false).TrimUnderPressure(
-            machine.View,
-            () => 0
-        );
+        var policy = new RetentionPolicy(long.MaxValue, MemoryBytes, AutoCompacts: false);
+        var trim = policy.TrimUnderPressure(machine.View, () => machine.View.Revision.Value);
         Assert.Equal(machine.Tenant("evil").Id, trim?.Keyspace);
         machine.Run(new() { Trim = trim });
         machine.CompactAll(maxRows: 100);
@@ -183,6 +181,26 @@ public sealed class SharedCapacityTests
 
         Assert.InRange(bytes[1], 1, bytes[0] - 1);
         Assert.Equal(0, bytes[2]);
+    }
+
+    [Fact]
+    public void A_tenant_that_fills_the_memory_cannot_erase_history_that_the_backups_still_need()
+    {
+        var small = TenantSteps.Start(new() { MaxResidentBytes = MemoryBytes, RetainsHistory = true });
+        small.Create("evil");
+        var backedUp = small.View.Revision.Value;
+        for (var round = 0; StatePressure.CanRetainHistory(small.View, MemoryBytes); round++)
+        {
+            small.TxnAs("evil", Keys($"k{round}/", 50, length: 1_000).Select(Put));
+            small.TxnAs("evil", [DeletePrefix("k")]);
+        }
+        var policy = new RetentionPolicy(long.MaxValue, MemoryBytes, AutoCompacts: false);
+
+        Assert.Equal(StoreError.None, small.CompactAs("evil", physical: true));
+        if (policy.TrimUnderPressure(small.View, () => backedUp) is { } trim)
+            small.Run(new() { Trim = trim });
+
+        Assert.True(small.View.HistoryFloors.Highest <= backedUp);
     }
 
     List<string> CreateAttackers(int count)

@@ -117,8 +117,8 @@ public static class TenantSteps
                         ?? command.LeaseGrant
                         ?? (IMessage?)command.LeaseRevoke
                 );
-            machine.State.PrepareProposal(command, LeaseId.None);
             command.Username = user;
+            machine.State.PrepareProposal(command, LeaseId.None);
             return command;
         }
 
