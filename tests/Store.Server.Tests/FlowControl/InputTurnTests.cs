@@ -3,7 +3,7 @@ using Store.Net.Listeners;
 using Store.Rpc.FlowControl;
 using Xunit;
 
-namespace Store.Server.Tests.FlowControl;
+namespace Store.Server.Tests;
 
 public sealed class InputTurnTests
 {
