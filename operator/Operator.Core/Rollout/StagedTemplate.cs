@@ -87,9 +87,7 @@ static class StagedTemplate
     /// spec is available.
     /// </summary>
     public static V1StatefulSet RenderExisting(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        BootstrapMode.FromAnnotations(member.StatefulSet!) != mode
-        && member.CurrentTemplate is { } held
-        && held == EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate)
+        BootstrapMode.FromAnnotations(member.StatefulSet!) != mode && HasStableTemplate(diagnosis, member)
             ? DesiredStatefulSet.FromStableSpec(diagnosis.View, member.Name, mode, member.StatefulSet)
             : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet);
 
@@ -97,7 +95,8 @@ static class StagedTemplate
     /// Returns whether the StatefulSet's current template can be replaced immediately, which is true in these cases:
     /// - The pod already runs the desired template, because the spec was reverted before the pod was restarted.
     /// - No pod can be created from the current template, because Kubernetes rejects it.
-    /// - No pod of any member was created from the current template, and the desired template has changed again.
+    /// - No pod of any member was created from the current template, which is not the stable one, and the desired
+    ///   template has changed again.
     /// - The member is not ready, and its pod is not about to start from the stable template. In addition, no other
     ///   member may be running the current template, and all members with the desired template must be ready.
     /// </summary>
@@ -109,6 +108,7 @@ static class StagedTemplate
             member.Pod is not null
             && member.CurrentTemplate != member.RunningTemplate
             && !IsRunningOnOtherMember(diagnosis, member, member.CurrentTemplate)
+            && !HasStableTemplate(diagnosis, member)
         )
             return true;
         var others = diagnosis.Members.Where(other => other.Name != member.Name);
@@ -123,8 +123,7 @@ static class StagedTemplate
     /// handles a pod that fails to start, and a pod that is never created is detected by a timeout.
     /// </summary>
     static bool IsStartingFromStable(Diagnosis diagnosis, MemberHealth member) =>
-        member.CurrentTemplate is { } held
-        && held == EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate)
+        HasStableTemplate(diagnosis, member)
         && (
             member.Pod is not null
             || diagnosis.View.ObservedAt - member.StatefulSet!.Metadata.CreationTimestamp < PodHealth.StuckAfter
@@ -154,6 +153,9 @@ static class StagedTemplate
                     other.Pod is { } pod && PodHealth.IsRunning(pod) && !PodHealth.IsOverdue(diagnosis, other)
                 );
     }
+
+    static bool HasStableTemplate(Diagnosis diagnosis, MemberHealth member) =>
+        EffectiveSpec.IsStableTemplate(diagnosis.View, member.CurrentTemplate, member.DesiredTemplate);
 
     static bool IsRunningOnOtherMember(Diagnosis diagnosis, MemberHealth member, string? template) =>
         diagnosis.Members.Any(other =>

@@ -67,12 +67,19 @@ static class EffectiveSpec
     public static string? StableFingerprint(ClusterView view, string? desired) =>
         view.Status.Update?.Stable is { } stable && stable != desired && HasStableSpec(view) ? stable : null;
 
+    /// <summary>
+    /// Returns whether a template was rendered from the stable spec during an update. It need not have the recorded
+    /// fingerprint, because settings that are never rolled back, such as spec.auth, come from the current spec.
+    /// </summary>
+    public static bool IsStableTemplate(ClusterView view, string? template, string? desired) =>
+        StableFingerprint(view, desired) is { } recorded
+        && (template == recorded || template == FingerprintOf(view, Stable(view)));
+
     /// <summary>Returns the fingerprint of the effective pod template.</summary>
-    public static string EffectiveFingerprint(ClusterView view)
-    {
-        var (cluster, image) = Effective(view);
-        return MemberStatefulSet.TemplateFingerprint(view.Features, cluster, image, view.Platform);
-    }
+    public static string EffectiveFingerprint(ClusterView view) => FingerprintOf(view, Effective(view));
+
+    static string FingerprintOf(ClusterView view, (StoreCluster Cluster, string Image) source) =>
+        MemberStatefulSet.TemplateFingerprint(view.Features, source.Cluster, source.Image, view.Platform);
 
     /// <summary>Returns whether expanding the volumes to the size in the spec would change the pod template.</summary>
     public static bool DependsOnVolumeSize(ClusterView view) =>

@@ -323,6 +323,20 @@ public sealed class StagedTemplateTests
         );
     }
 
+    /// <summary>The stable spec renders differently after a change of spec.auth or of the operator's version.</summary>
+    [Fact]
+    public void A_recreated_StatefulSet_keeps_the_last_working_template_although_its_fingerprint_is_new()
+    {
+        const string RenderedEarlier = "localhost/store:earlier";
+        var world = ServingWithStableOld(RenderedEarlier, OldImage, null)
+            .Status(status => status with { Update = status.Update! with { Stable = "earlier" } })
+            .Member(2, member => member.PodImage = RenderedEarlier)
+            .Member(2, PodStates["terminating"])
+            .Member(3, Failures["image pull failure"]);
+
+        Assert.Null(world.Plan().Step);
+    }
+
     [Fact]
     public void A_change_that_needs_no_restart_is_applied_immediately()
     {
