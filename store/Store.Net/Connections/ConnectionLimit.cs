@@ -177,7 +177,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
     {
         lock (gate)
         {
-            if (!TryEvictFor(slot, bytes) || slot.Open?.List is null)
+            if (!TryEvictFor(slot, bytes, descriptors: 0))
                 return false;
             slot.Bytes += bytes;
             openBytes += bytes;
@@ -218,7 +218,7 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
                 continue;
             }
             rotation.Enqueue(source);
-            if (TryEvictFor(slot, slot.Bytes))
+            if (TryEvictFor(slot, slot.Bytes, descriptors: 1))
             {
                 Admit(slot);
                 blocked = 0;
@@ -253,16 +253,19 @@ public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvi
         paused = paused > RefundPerAdmission ? paused - RefundPerAdmission : TimeSpan.Zero;
     }
 
-    bool TryEvictFor(ConnectionSlot slot, int bytes)
+    /// <summary>Makes room for a connection. An open connection can become the victim of its own request.</summary>
+    bool TryEvictFor(ConnectionSlot slot, int bytes, int descriptors)
     {
-        while (openBytes + bytes > maxBytes / 4 * 3 || open.Count >= maxDescriptors * 3L / 4)
+        while (slot.Waiting?.List is not null || slot.Open?.List is not null)
         {
+            if (openBytes + bytes <= maxBytes / 4 * 3 && open.Count + descriptors <= maxDescriptors * 3L / 4)
+                return true;
             var own = open.CountOf(slot.Source);
             if ((FindIdle(own) ?? FindExcess(own)) is not { } victim)
-                return false;
+                break;
             Close(victim);
         }
-        return true;
+        return false;
     }
 
     /// <summary>

@@ -86,6 +86,27 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
+    public async Task A_closed_connection_evicts_no_other_for_its_certificate()
+    {
+        var open = await FillAsync(CreateLimit(), "10.0.0.1");
+        open.ForEach(connection => connection.Slot.Activity.End());
+        open[0].Slot.Release();
+
+        Assert.False(open[0].Slot.TryGrowTo(4 * OpenBytes));
+        Assert.DoesNotContain(open, connection => connection.IsAborted);
+    }
+
+    [Fact]
+    public async Task A_large_certificate_needs_no_file_descriptor()
+    {
+        var limit = new ConnectionLimit(maxBytes: 1 << 20, maxDescriptors: 6, time, NullLogger.Instance);
+        var open = await FillAsync(limit, "10.0.0.1");
+
+        Assert.False(new Connection(limit, "10.0.0.1").Slot.AdmitAsync(OpenBytes).IsCompleted);
+        Assert.True(open[0].Slot.TryGrowTo(2 * OpenBytes));
+    }
+
+    [Fact]
     public async Task A_source_that_occupies_all_slots_does_not_block_another_source()
     {
         var limit = CreateLimit();
