@@ -205,8 +205,9 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// <summary>If the data outgrows the estimate while the call waits, the call reserves the maximum.</summary>
     async ValueTask<RpcResult> ReadOnlyTxnAsync(TxnRequest request, CommandCost cost, RpcCall call)
     {
+        var hasOutgrown = false;
         var result = await (IsCheap(cost) ? RunAsync() : RunExpensiveAsync(cost, call, RunAsync));
-        if (result.Error != StoreError.TooManyRequests)
+        if (!hasOutgrown)
             return result;
         cost = new CommandCost(memory.Budget, Deletions: 0, CommandCost.MaxKeyVisits);
         return await RunExpensiveAsync(cost, call, RunAsync);
@@ -220,7 +221,10 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             do
             {
                 if (await ReadAsync(request, cost, call) is { } read)
+                {
+                    hasOutgrown = read.Error == StoreError.TooManyRequests;
                     return ResultOf(read);
+                }
             } while (await WaitUntilUnlockedAsync(request, call) is not null);
             return StoreError.Timeout;
         }
