@@ -173,6 +173,17 @@ public class EtcdBackendTests
     }
 
     [Fact]
+    public void A_malformed_lease_in_an_earlier_backup_is_rejected()
+    {
+        var machine = CreateHistory();
+        var options = RestoreOptions.Default with { FormerLeases = [new(new byte[7], Array.Empty<byte>())] };
+
+        Assert.Throws<BackendFormatException>(() =>
+            StateRestore.Run(name => Bucket(machine, name), options, new MemoryEngine())
+        );
+    }
+
+    [Fact]
     public void Missing_revisions_are_rejected_only_if_the_restore_keeps_the_history()
     {
         var machine = CreateHistory();
