@@ -85,15 +85,7 @@ static class EffectiveSpec
     public static bool DependsOnVolumeSize(ClusterView view) =>
         !IsRolledBack(view)
         && DesiredFingerprint(view)
-            != MemberStatefulSet.TemplateFingerprint(
-                view.Features,
-                WithEffectiveSettings(view) with
-                {
-                    SmallestVolume = null,
-                },
-                view.Image,
-                view.Platform
-            );
+            != FingerprintOf(view, (WithEffectiveSettings(view) with { SmallestVolume = null }, view.Image));
 
     /// <summary>
     /// Returns whether the update to the current spec has failed and the members use the stable spec.
@@ -105,7 +97,7 @@ static class EffectiveSpec
         && failed == DesiredFingerprint(view);
 
     public static string DesiredFingerprint(ClusterView view) =>
-        MemberStatefulSet.TemplateFingerprint(view.Features, WithEffectiveSettings(view), view.Image, view.Platform);
+        FingerprintOf(view, (WithEffectiveSettings(view), view.Image));
 
     /// <summary>
     /// Combines the pod-related fields of <paramref name="pods"/> with all other fields of <paramref name="others"/>.
