@@ -110,6 +110,9 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
             for (var round = 0; round < 2 * options.Rounds; round++, Array.Reverse(sides))
                 foreach (var side in sides)
                 {
+                    // A resumed agent first backs up the other side's writes, which are not part of its cost.
+                    if (side.Agent is not null)
+                        await side.RunAsync(workload, options.MeasurementDuration, cancellationToken);
                     var (load, cpu) = await side.RunAsync(workload, options.MeasurementDuration, cancellationToken);
                     totals[side].Add(load, cpu);
                 }
@@ -131,7 +134,7 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
         /// <summary>The clients that each write twice a second during a round.</summary>
         public UserClient[] Neighbors { get; init; } = [];
 
-        /// <summary>The agent that runs during a round. It also has to back up the writes of the other side.</summary>
+        /// <summary>The agent that runs during a round.</summary>
         public MemberProcess? Agent { get; init; }
 
         TimeSpan Cpu => cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
