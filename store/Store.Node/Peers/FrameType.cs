@@ -26,6 +26,7 @@ public enum FrameType : byte
     CorruptionReport = 19,
     RecoveryRequest = 20,
     RecoveryReply = 21,
+    ApplyReport = 22,
 
     Ping = 32,
     Pong = 33,

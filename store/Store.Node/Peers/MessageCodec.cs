@@ -77,6 +77,9 @@ static class MessageCodec
             case Message.StateRequest m:
                 Begin(frames, FrameType.StateRequest, m, m.Applied.Value);
                 break;
+            case Message.ApplyReport m:
+                Begin(frames, FrameType.ApplyReport, m, m.Applied.Value);
+                break;
             case Message.CorruptionReport m:
                 Begin(frames, FrameType.CorruptionReport, m, m.Member.Value);
                 frames.WriteByte((byte)m.Kind);
@@ -94,7 +97,7 @@ static class MessageCodec
     /// </summary>
     public static Message? Read(FrameType type, ReadOnlyMemory<byte> payload, NodeId from, NodeId to)
     {
-        if (type is < FrameType.PreVote or > FrameType.RecoveryReply)
+        if (type is < FrameType.PreVote or > FrameType.ApplyReport)
             return null;
         var reader = new PayloadReader(payload);
         var term = new Term(reader.ReadUInt64());
@@ -151,6 +154,7 @@ static class MessageCodec
             FrameType.HashRequest => new Message.HashRequest(from, to, term, new(reader.ReadUInt64())),
             FrameType.HashReply => new Message.HashReply(from, to, term, new(reader.ReadUInt64()), reader.ReadUInt64()),
             FrameType.StateRequest => new Message.StateRequest(from, to, term, new(reader.ReadUInt64())),
+            FrameType.ApplyReport => new Message.ApplyReport(from, to, term, new(reader.ReadUInt64())),
             FrameType.CorruptionReport => new Message.CorruptionReport(
                 from,
                 to,

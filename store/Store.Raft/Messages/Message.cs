@@ -138,6 +138,9 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     /// </summary>
     public sealed record StateRequest(NodeId From, NodeId To, Term Term, LogIndex Applied) : Message(From, To, Term);
 
+    /// <summary>Reports a follower's applied index to the leader's host, which paces expensive commands.</summary>
+    public sealed record ApplyReport(NodeId From, NodeId To, Term Term, LogIndex Applied) : Message(From, To, Term);
+
     /// <summary>
     /// Reports that the state of <paramref name="Member"/> must be replaced. The report is repeated for as long as the
     /// condition persists, so it survives message loss and leader changes.

@@ -7,7 +7,7 @@ namespace Store.State.Replicas;
 /// Exchanges reports of corrupt files with the other members. A corrupt member repeats its report, so a report that is
 /// not repeated expires.
 /// </summary>
-sealed class CorruptionReports(TickClock clock, LocalState state, PeerTracker peers, IntegrityOutbox outbox)
+sealed class CorruptionReports(TickClock clock, LocalState state, PeerTracker peers, ReplicaOutbox outbox)
 {
     const long ValidMilliseconds = 2_000;
 

@@ -17,7 +17,7 @@ sealed class HashChecker(
     PeerTracker peers,
     CorruptAlarms alarms,
     CorruptionReports reports,
-    IntegrityOutbox outbox
+    ReplicaOutbox outbox
 )
 {
     const long IntervalMilliseconds = 1_000;

@@ -30,6 +30,7 @@ sealed class IntegrityMonitor
     readonly TickClock clock;
     readonly LocalState state;
     readonly LeaderTracker leader;
+    readonly ReplicaOutbox outbox;
     readonly CorruptAlarms alarms;
     readonly CorruptionReports reports;
     readonly HashChecker hashes;
@@ -53,6 +54,7 @@ sealed class IntegrityMonitor
         LeaderTracker leader,
         PeerTracker peers,
         LeaderProposer proposer,
+        ReplicaOutbox outbox,
         Action stoppedApplying
     )
     {
@@ -61,15 +63,13 @@ sealed class IntegrityMonitor
         this.clock = clock;
         this.state = state;
         this.leader = leader;
-        Outbox = new IntegrityOutbox(self, raft);
+        this.outbox = outbox;
         alarms = new CorruptAlarms(self, state, proposer);
-        reports = new CorruptionReports(clock, state, peers, Outbox);
-        hashes = new HashChecker(clock, state, peers, alarms, reports, Outbox);
+        reports = new CorruptionReports(clock, state, peers, outbox);
+        hashes = new HashChecker(clock, state, peers, alarms, reports, outbox);
         Handover = new LeaderHandover(raft, clock, state, peers, alarms, reports);
-        Rebuilder = new StateRebuilder(raft, clock, state, leader, peers, alarms, reports, Outbox, stoppedApplying);
+        Rebuilder = new StateRebuilder(raft, clock, state, leader, peers, alarms, reports, outbox, stoppedApplying);
     }
-
-    public IntegrityOutbox Outbox { get; }
 
     public LeaderHandover Handover { get; }
 
@@ -97,7 +97,7 @@ sealed class IntegrityMonitor
                 return true;
             case Message.StateRequest request:
                 if (CanSendState(request))
-                    Outbox.SendState(request.From);
+                    outbox.SendState(request.From);
                 return true;
             case Message.CorruptionReport report:
                 OnCorruptionReport(report);
@@ -200,7 +200,7 @@ sealed class IntegrityMonitor
         else if (state.Machine.HashAt(request.Index) is { } hash)
         {
             reports.SendIfCorrupt();
-            Outbox.SendHash(request.From, request.Index, hash);
+            outbox.SendHash(request.From, request.Index, hash);
         }
     }
 
@@ -233,7 +233,7 @@ sealed class IntegrityMonitor
             if (leader.IsSelf)
                 alarms.RaiseDivergence(member);
             else
-                Outbox.ReportCorruption(leader.Id, affected: member, CorruptionKind.Diverged);
+                outbox.ReportCorruption(leader.Id, affected: member, CorruptionKind.Diverged);
         }
     }
 

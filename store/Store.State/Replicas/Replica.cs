@@ -37,6 +37,8 @@ public sealed class Replica
     readonly LocalState state;
     readonly LeaderTracker leader;
     readonly PeerTracker peers;
+    readonly ReplicaOutbox outbox;
+    readonly FollowerLag followers;
     readonly MemberRemoval removal;
     readonly LogRetention retention;
     readonly CommittedEntries committed;
@@ -68,6 +70,8 @@ public sealed class Replica
         clock = new TickClock(options);
         leader = new LeaderTracker(raft, clock);
         peers = new PeerTracker(self, raft, clock);
+        outbox = new ReplicaOutbox(self, raft);
+        followers = new FollowerLag(clock, leader, peers, outbox);
         removal = new MemberRemoval(self, clock);
         retention = new LogRetention(raft, options);
         committed = new CommittedEntries(options);
@@ -75,10 +79,10 @@ public sealed class Replica
         transfer = new RequestedTransfer(self, raft, clock, leader, replies);
 
         var proposer = new LeaderProposer(raft, this.state);
-        integrity = new IntegrityMonitor(raft, clock, this.state, leader, peers, proposer, FailWaitingRequests);
+        integrity = new IntegrityMonitor(raft, clock, this.state, leader, peers, proposer, outbox, FailWaitingRequests);
         rebuilder = integrity.Rebuilder;
         changes = new MembershipChanges(options, raft, this.state, leader, peers, integrity.Handover);
-        var turns = new TurnQueue(options, raft, clock, this.state);
+        var turns = new TurnQueue(options, raft, clock, this.state, followers);
         proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, turns, replies);
         backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns);
         revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
@@ -179,7 +183,7 @@ public sealed class Replica
         || reads.HasWork
         || hasUnpublishedView
         || (rebuilder.CanApply && retention.NeedsFlush(state.Applied))
-        || !integrity.Outbox.IsEmpty
+        || !outbox.IsEmpty
         || HasEntriesToApply;
 
     bool HasEntriesToApply => !committed.IsEmpty && rebuilder.CanApply;
@@ -263,6 +267,7 @@ public sealed class Replica
         proposals.Tick();
         transfer.Tick();
         reads.Tick();
+        followers.Tick();
         backpressure.Resume();
         duties.Tick();
         integrity.Tick();
@@ -300,7 +305,12 @@ public sealed class Replica
         // then probes to find this member's log position.
         if (message is Message.InstallSnapshot && state.IsRestoring)
             return;
-        if (!backpressure.TryHandle(message) && !integrity.TryHandle(message))
+        if (message is Message.ApplyReport report)
+        {
+            followers.OnReport(report);
+            backpressure.OnApplied();
+        }
+        else if (!backpressure.TryHandle(message) && !integrity.TryHandle(message))
             raft.Step(message);
     }
 
@@ -459,10 +469,10 @@ public sealed class Replica
         return new Effects
         {
             Persist = ready.Persist,
-            Send = integrity.Outbox.TakeMessages(ready),
+            Send = outbox.TakeMessages(ready),
             Replies = replies.Take(),
             Reads = reads.TakeReplies(),
-            SnapshotsNeeded = integrity.Outbox.TakeSnapshotTargets(ready),
+            SnapshotsNeeded = outbox.TakeSnapshotTargets(ready),
             Tokens = tokens.Take(),
             Leases = leaseResponses.Take(),
             Restore = ready.Restore,
@@ -488,6 +498,7 @@ public sealed class Replica
             if (result is not null)
                 CompleteRequest(result);
         }
+        followers.OnApplied(entries);
         backpressure.OnApplied();
         proposals.OnApplied(entries[^1].Term);
         raft.Applied(entries[^1].Index);

@@ -19,7 +19,7 @@ sealed class StateRebuilder(
     PeerTracker peers,
     CorruptAlarms alarms,
     CorruptionReports reports,
-    IntegrityOutbox outbox,
+    ReplicaOutbox outbox,
     Action stoppedApplying
 )
 {

@@ -16,7 +16,7 @@ namespace Store.State.Replicas;
 /// Tenants take turns in proportion to the cost of their commands (self-clocked fair queuing). The queue is discarded
 /// when its term ends, and the members then propose its commands again (see <see cref="LostProposals"/>).
 /// </remarks>
-sealed class TurnQueue(ReplicaOptions options, RaftNode raft, TickClock clock, LocalState state)
+sealed class TurnQueue(ReplicaOptions options, RaftNode raft, TickClock clock, LocalState state, FollowerLag followers)
 {
     /// <summary>The cost of the unapplied commands at which others wait. It takes about 5 ms to apply.</summary>
     const long Window = 512 << 10;
@@ -41,7 +41,7 @@ sealed class TurnQueue(ReplicaOptions options, RaftNode raft, TickClock clock, L
     /// <summary>Three members cannot exceed this limit. Beyond it, memory matters more than latency.</summary>
     bool IsFull => waitingBytes > 3 * options.MaxPendingBytes;
 
-    bool IsBusy => unappliedCost >= Window || state.Applied < delayed;
+    bool IsBusy => unappliedCost >= Window || state.Applied < delayed || followers.MustWait;
 
     /// <summary>
     /// Queues an entry that was proposed in the current term, if it must take its turn at this member.

@@ -33,6 +33,7 @@ public sealed class MessageCodecTests
             new Message.HashRequest(From, To, Term, new(10)),
             new Message.HashReply(From, To, Term, new(10), ulong.MaxValue - 1),
             new Message.StateRequest(From, To, Term, new(10)),
+            new Message.ApplyReport(From, To, Term, new(11)),
             new Message.CorruptionReport(From, To, Term, From, CorruptionKind.Halted),
         ];
 

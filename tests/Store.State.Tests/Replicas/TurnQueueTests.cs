@@ -1,4 +1,5 @@
 using Store.Protocol.Replicated;
+using Store.Raft;
 using Store.Raft.Messages;
 using Xunit;
 
@@ -65,6 +66,53 @@ public sealed class TurnQueueTests
             );
         small.Settle();
         Assert.InRange(small.Leader.State.View.ResidentBytes, 60_000, 118_000);
+    }
+
+    [Fact]
+    public void Only_expensive_commands_wait_until_a_slow_follower_has_caught_up()
+    {
+        ProposeBacklogWithoutFollower(tenant: 1);
+        trio.Leader.Propose(ReplicaTrio.Put(11, "cheap"));
+        trio.Tick(3);
+        Assert.True(trio.HasReply(11));
+        Assert.Equal(2, Backlog.Count(trio.HasReply));
+
+        trio.Heal();
+        trio.Tick(2);
+        Assert.All(Backlog, id => Assert.Equal(StoreError.None, trio.ReplyTo(id).Error));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 20)]
+    public void A_failed_follower_delays_expensive_commands_only_once(bool isDisconnected, int ticks)
+    {
+        var follower = ProposeBacklogWithoutFollower(tenant: 1);
+        if (isDisconnected)
+            trio.Leader.ReportUnreachable(follower);
+        trio.Tick(ticks);
+
+        Assert.All(Backlog, id => Assert.Equal(StoreError.None, trio.ReplyTo(id).Error));
+    }
+
+    [Fact]
+    public void A_slow_follower_does_not_delay_a_cluster_without_tenants()
+    {
+        ProposeBacklogWithoutFollower(tenant: 0);
+
+        Assert.All(Backlog, id => Assert.Equal(StoreError.None, trio.ReplyTo(id).Error));
+    }
+
+    NodeId ProposeBacklogWithoutFollower(uint tenant)
+    {
+        var follower = trio.Follower;
+        trio.Leader.Propose(Expensive(10, tenant));
+        trio.Tick();
+        trio.Cut(follower);
+        foreach (var id in Backlog)
+            trio.Leader.Propose(Expensive(id, tenant));
+        trio.Settle();
+        return follower.Status.Id;
     }
 
     static Command Expensive(ulong id, uint tenant) =>

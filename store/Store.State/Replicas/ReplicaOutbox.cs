@@ -5,8 +5,8 @@ using Store.Raft.Messages;
 
 namespace Store.State.Replicas;
 
-/// <summary>Collects the outgoing messages of the integrity protocol, which bypass the Raft core.</summary>
-sealed class IntegrityOutbox(NodeId self, RaftNode raft)
+/// <summary>Collects the outgoing messages that bypass the Raft core.</summary>
+sealed class ReplicaOutbox(NodeId self, RaftNode raft)
 {
     readonly EffectBuffer<Message> messages = new();
 
@@ -26,6 +26,9 @@ sealed class IntegrityOutbox(NodeId self, RaftNode raft)
 
     public void RequestState(NodeId to, LogIndex oldestUsable) =>
         messages.Add(new Message.StateRequest(self, to, raft.CurrentTerm, oldestUsable));
+
+    public void ReportApplied(NodeId to, LogIndex applied) =>
+        messages.Add(new Message.ApplyReport(self, to, raft.CurrentTerm, applied));
 
     public void SendState(NodeId to) => snapshotTargets.Add(to);
 
