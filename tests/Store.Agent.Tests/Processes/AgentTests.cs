@@ -513,6 +513,8 @@ public sealed class AgentTests : IDisposable
         var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        // The copy must contain the incarnation, which the leader proposes together with the version.
+        await cluster[0].WaitForLogAsync("set initial cluster version");
         await PutAsync(cluster[0], "a", "1", cancellationToken);
         await cluster[0].StopAsync();
         var copy = Path.Combine(directory.FullName, "copy");
