@@ -16,7 +16,8 @@ sealed class Backpressure(
     LeaderTracker leader,
     LogRetention retention,
     ProposalTracker proposals,
-    TurnQueue turns
+    TurnQueue turns,
+    FollowerLag followers
 )
 {
     /// <summary>The proposals forwarded by other members that are waiting for space in this leader's log.</summary>
@@ -39,10 +40,17 @@ sealed class Backpressure(
     bool IsLogFull => leader.IsSelf && retention.IsBacklogFull;
 
     /// <summary>
-    /// Submits, defers or drops a message to which backpressure applies. Returns <c>false</c> for any other message.
+    /// Records a follower's progress, or submits, defers or drops a message to which backpressure applies. Returns
+    /// <c>false</c> for any other message.
     /// </summary>
     public bool TryHandle(Message message)
     {
+        if (message is Message.ApplyReport report)
+        {
+            followers.OnReport(report);
+            OnApplied();
+            return true;
+        }
         if (message is Message.AppendEntries { Entries.Count: > 0 } append)
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !leader.IsSelf)

@@ -84,7 +84,7 @@ public sealed class Replica
         changes = new MembershipChanges(options, raft, this.state, leader, peers, integrity.Handover);
         var turns = new TurnQueue(options, raft, clock, this.state, followers);
         proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, turns, replies);
-        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns);
+        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns, followers);
         revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
         duties = new LeaderDuties(options, clock, this.state, leader, removal, proposer, integrity, revisionTimes);
 
@@ -305,12 +305,7 @@ public sealed class Replica
         // then probes to find this member's log position.
         if (message is Message.InstallSnapshot && state.IsRestoring)
             return;
-        if (message is Message.ApplyReport report)
-        {
-            followers.OnReport(report);
-            backpressure.OnApplied();
-        }
-        else if (!backpressure.TryHandle(message) && !integrity.TryHandle(message))
+        if (!backpressure.TryHandle(message) && !integrity.TryHandle(message))
             raft.Step(message);
     }
 

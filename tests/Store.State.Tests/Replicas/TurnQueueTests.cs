@@ -8,6 +8,7 @@ namespace Store.State.Tests;
 public sealed class TurnQueueTests
 {
     static readonly ulong[] Backlog = [1, 2, 3, 4, 5, 6];
+    static readonly ulong[] Flood = [.. Enumerable.Range(100, 30).Select(id => (ulong)id)];
 
     readonly ReplicaTrio trio = new();
 
@@ -73,7 +74,7 @@ public sealed class TurnQueueTests
     {
         ProposeBacklogWithoutFollower(tenant: 1);
         trio.Leader.Propose(ReplicaTrio.Put(11, "cheap"));
-        trio.Tick(3);
+        trio.Tick();
         Assert.True(trio.HasReply(11));
         Assert.Equal(2, Backlog.Count(trio.HasReply));
 
@@ -91,8 +92,29 @@ public sealed class TurnQueueTests
         if (isDisconnected)
             trio.Leader.ReportUnreachable(follower);
         trio.Tick(ticks);
+        ProposeFlood();
 
-        Assert.All(Backlog, id => Assert.Equal(StoreError.None, trio.ReplyTo(id).Error));
+        Assert.All(Backlog.Concat(Flood), id => Assert.Equal(StoreError.None, trio.ReplyTo(id).Error));
+    }
+
+    [Fact]
+    public void Expensive_commands_run_at_the_minimum_rate_however_long_a_follower_needs_to_catch_up()
+    {
+        var (follower, applied) = (trio.Follower.Status.Id, trio.Follower.State.Applied);
+        trio.TransformMessage = message =>
+            message is Message.ApplyReport report && report.From == follower
+                ? report with
+                {
+                    Applied = applied,
+                }
+                : message;
+        ProposeFlood();
+        for (var second = 0; second < 4; second++)
+        {
+            var before = Flood.Count(trio.HasReply);
+            trio.Tick(10);
+            Assert.InRange(Flood.Count(trio.HasReply) - before, 3, 5);
+        }
     }
 
     [Fact]
@@ -113,6 +135,13 @@ public sealed class TurnQueueTests
             trio.Leader.Propose(Expensive(id, tenant));
         trio.Settle();
         return follower.Status.Id;
+    }
+
+    void ProposeFlood()
+    {
+        foreach (var id in Flood)
+            trio.Leader.Propose(Expensive(id, tenant: 1));
+        trio.Settle();
     }
 
     static Command Expensive(ulong id, uint tenant) =>
