@@ -90,7 +90,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             return;
         Require(
             Rejection(application.File(Application, "ca.crt"), process.Certificates!.File(Client, "tls.crt"))
-                ?? Rejection(process.Certificates!.File(Client, "ca.crt"), application.File(Application, "tls.crt")),
+                ?? ClientCertificateRejection(process, application.File(Application, "tls.crt")),
             $"{process.Name} and an application of {cluster}"
         );
     }
@@ -148,10 +148,13 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             return $"{process.Name} does not serve {scheme}";
         if (client.Trusted is null)
             return null;
-        var files = process.Certificates!;
-        return Rejection(client.Trusted, files.File(Client, "tls.crt"))
-            ?? (process.RequiresClientCertificate ? Rejection(files.File(Client, "ca.crt"), client.Certificate) : null);
+        return Rejection(client.Trusted, process.Certificates!.File(Client, "tls.crt"))
+            ?? ClientCertificateRejection(process, client.Certificate);
     }
+
+    /// <summary>A member without a trusted CA file does not request a certificate from its clients.</summary>
+    string? ClientCertificateRejection(StoreProcess process, string? certificate) =>
+        process.RequiresClientCertificate ? Rejection(process.Certificates!.File(Client, "ca.crt"), certificate) : null;
 
     void StartApplications()
     {

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Operator.Api;
 using Operator.Core.Auth;
 using Operator.Core.Model;
 using Operator.Core.Storage;
@@ -115,7 +116,10 @@ static class WorldState
             if (name.StartsWith("pods/", StringComparison.Ordinal))
                 RemoveBootstrapFlags(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
+            {
                 RemoveStorageCondition(item);
+                RemoveVolumesRetainedByPolicy(simulation, item);
+            }
             if (KeepsEarlierAttributesClass(simulation, name))
                 Strip(item, ["volumeAttributesClassName"]);
             lines[name] = Sorted(item);
@@ -296,6 +300,22 @@ static class WorldState
         (cluster["status"]?["conditions"] as JsonArray)?.RemoveAll(condition =>
             (string?)condition!["reason"] == nameof(StorageReasons.StorageChangeUnsupported)
         );
+
+    /// <summary>
+    /// Removes the PVCs that <c>whenScaled: Retain</c> has kept from the status. Any other unused PVC is a leak.
+    /// </summary>
+    static void RemoveVolumesRetainedByPolicy(Simulation simulation, JsonObject cluster)
+    {
+        if (cluster["status"] is not JsonObject status || status["retainedVolumes"] is not JsonArray volumes)
+            return;
+        volumes.RemoveAll(volume =>
+        {
+            var claim = simulation.Table.Get("persistentvolumeclaims", Simulation.Key((string)volume!["claimName"]!));
+            return (string?)claim?["metadata"]!["annotations"]?[Annotations.Removed] == RetentionPolicySpec.Retain;
+        });
+        if (volumes.Count == 0)
+            status.Remove("retainedVolumes");
+    }
 
     public static JsonNode? Sorted(JsonNode? node) =>
         node switch

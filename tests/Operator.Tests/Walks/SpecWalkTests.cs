@@ -14,7 +14,18 @@ public sealed class SpecWalkTests
                 fixedCount: 0,
                 newCount: 2,
                 soakCount: 16,
-                regressions: [369678452, 268572607, 286824290, 520025180, 179479100, 183126168, 507793836]
+                regressions:
+                [
+                    369678452,
+                    268572607,
+                    286824290,
+                    520025180,
+                    179479100,
+                    183126168,
+                    507793836,
+                    333515425,
+                    333515434,
+                ]
             ),
             steps: 8,
             seed => new SpecWalk(seed)
