@@ -475,7 +475,7 @@ public sealed class ScheduleRunTests
     }
 
     [Fact]
-    [Soak(Shard.OperatorCrashes)]
+    [Soak(Shard.OperatorCrashesC)]
     public void The_same_backups_are_taken_if_the_operator_crashes_at_any_write()
     {
         var expected = RunSchedule(crash: null, out var writes);

@@ -6,7 +6,6 @@ namespace Operator.Tests;
 /// Crashes the operator at its writes, and verifies that the restarted operator reaches the same final state.
 /// </summary>
 [Tier2]
-[AlsoInSoak(Shard.OperatorCrashes)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
     static readonly Lazy<List<string>> BootstrapWrites = new(() =>
@@ -38,11 +37,25 @@ public sealed class CrashTests(ITestOutputHelper output)
             .SelectMany(write => write % 4 == selected ? new[] { (write, true), (write, false) } : [(write, false)]);
     }
 
-    public static TheoryData<string> Scenarios => [.. Scenario.Names];
+    /// <summary>Returns every third scenario, because all of them together take too long for one shard.</summary>
+    public static TheoryData<string> Scenarios(int first) => [.. Scenario.Names.Where((_, i) => i % 3 == first)];
 
     [Theory]
-    [MemberData(nameof(Scenarios))]
-    public void A_crash_at_any_write_leads_to_the_same_final_state(string name)
+    [AlsoInSoak(Shard.OperatorCrashesA)]
+    [MemberData(nameof(Scenarios), 0)]
+    public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_A(string name) => AssertRecovery(name);
+
+    [Theory]
+    [AlsoInSoak(Shard.OperatorCrashesB)]
+    [MemberData(nameof(Scenarios), 1)]
+    public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_B(string name) => AssertRecovery(name);
+
+    [Theory]
+    [AlsoInSoak(Shard.OperatorCrashesC)]
+    [MemberData(nameof(Scenarios), 2)]
+    public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_C(string name) => AssertRecovery(name);
+
+    void AssertRecovery(string name)
     {
         var scenario = Scenario.Of(name);
         using var baseline = new Simulation();

@@ -35,7 +35,7 @@ public sealed class TenantMoveTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Soak(Shard.OperatorCrashes)]
+    [Soak(Shard.OperatorCrashesC)]
     public void A_move_keeps_the_credentials_and_completes_after_a_crash_at_any_write(bool before)
     {
         var writes = world.WritesDuring(() => MoveTo(Target)).Count;

@@ -2,14 +2,16 @@ namespace Testing;
 
 /// <summary>
 /// A part of tier 3 that starts what it needs and takes at most 20 minutes on two cores. On the command line, its name
-/// is in kebab case: <c>make soak SHARD=operator-crashes</c>.
+/// is in kebab case: <c>make soak SHARD=operator-walks</c>.
 /// </summary>
 public enum Shard
 {
     Simulation,
     ReplicationSimulation,
     Models,
-    OperatorCrashes,
+    OperatorCrashesA,
+    OperatorCrashesB,
+    OperatorCrashesC,
     OperatorWalks,
     OperatorApi,
     Compatibility,
