@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "840f1d5faec71384"
+    storecluster.io/schema-hash: d9d0aa67517104ee
 spec:
   group: storecluster.io
   names:
@@ -1810,247 +1810,82 @@ spec:
                 replication:
                   type: object
                   properties:
-                    source:
+                    site:
+                      type: string
+                      description: The name of this cluster in sites, such as east.
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                          message: must have a valid format, such as east
+                      maxLength: 63
+                    sites:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            description: The name of the site, such as east.
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                                message: must have a valid format, such as east
+                            maxLength: 63
+                          endpoints:
+                            type: array
+                            items:
+                              type: string
+                              pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
+                                  message: "must have a valid format, such as https://orders.east.example.com:2379"
+                              maxLength: 300
+                            description: "Client URLs of its cluster, such as https://orders.east.example.com:2379. Do not use a name that moves between the sites."
+                            x-kubernetes-list-type: set
+                            x-kubernetes-validations:
+                              - rule: "size(self) > 0"
+                                message: must list at least one client URL
+                            maxItems: 64
+                        required:
+                          - name
+                          - endpoints
+                      description: The primary and its standbys. Use the same list at every site. An empty cluster becomes a standby, and if all sites are empty, the first becomes the primary. A change restarts the members.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      x-kubernetes-validations:
+                        - rule: "size(self) > 1"
+                          message: must list at least two sites
+                      maxItems: 64
+                      nullable: true
+                    credentialsSecretRef:
                       type: object
                       properties:
-                        endpoints:
-                          type: array
-                          items:
-                            type: string
-                            pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
-                            x-kubernetes-validations:
-                              - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
-                                message: "must have a valid format, such as https://orders.east.example.com:2379"
-                            maxLength: 300
-                          description: "Client URLs of the other cluster, such as https://orders.east.example.com:2379. Do not use a name that moves between the sites."
-                          x-kubernetes-list-type: set
+                        name:
+                          type: string
+                          description: "Name of an object in the same namespace. Example: payments."
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                           x-kubernetes-validations:
-                            - rule: "size(self) > 0"
-                              message: must list at least one client URL
-                          maxItems: 64
-                          nullable: true
-                        credentialsSecretRef:
-                          type: object
-                          properties:
-                            name:
-                              type: string
-                              description: "Name of an object in the same namespace. Example: payments."
-                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: must have a valid format, such as payments
-                              maxLength: 253
-                          required:
-                            - name
-                          description: "The Secret in the same namespace with the credentials for the endpoints: ca.crt, tls.crt and tls.key for TLS, and username and password for authentication. Without a password, the root password of spec.auth is used. Changes to the Secret take effect without a restart."
-                        backup:
-                          type: object
-                          properties:
-                            s3:
-                              type: object
-                              properties:
-                                bucket:
-                                  type: string
-                                  description: "Name of the bucket, which must already exist. Example: backups."
-                                  pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                      message: must have a valid format, such as backups
-                                  maxLength: 63
-                                prefix:
-                                  type: string
-                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
-                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                      message: must have a valid format, such as backups/payments
-                                  maxLength: 512
-                                endpoint:
-                                  type: string
-                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
-                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
-                                      message: "must have a valid format, such as https://minio.example:9000"
-                                  maxLength: 253
-                                region:
-                                  type: string
-                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
-                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
-                                      message: must have a valid format, such as eu-west-1
-                                  maxLength: 63
-                                pathStyle:
-                                  type: boolean
-                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
-                                credentialsSecretRef:
-                                  type: object
-                                  properties:
-                                    name:
-                                      type: string
-                                      description: "Name of an object in the same namespace. Example: payments."
-                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: must have a valid format, such as payments
-                                      maxLength: 253
-                                  required:
-                                    - name
-                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
-                                caSecretRef:
-                                  type: object
-                                  properties:
-                                    name:
-                                      type: string
-                                      description: "Name of a Secret in the same namespace. Example: payments."
-                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: must have a valid format, such as payments
-                                      maxLength: 253
-                                    key:
-                                      type: string
-                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
-                                      pattern: "^[-._a-zA-Z0-9]+$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                          message: must have a valid format, such as ca.crt
-                                      maxLength: 253
-                                  required:
-                                    - name
-                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
-                                serverSideEncryption:
-                                  type: object
-                                  properties:
-                                    algorithm:
-                                      type: string
-                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
-                                      enum:
-                                        - AES256
-                                        - "aws:kms"
-                                    kmsKeyID:
-                                      type: string
-                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
-                                      pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                          message: must have a valid format, such as alias/backups
-                                      maxLength: 2048
-                                  required:
-                                    - algorithm
-                                  x-kubernetes-validations:
-                                    - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                      message: "kmsKeyID requires algorithm: aws:kms"
-                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
-                              required:
-                                - bucket
-                              description: A bucket in Amazon S3 or in an S3-compatible object store.
-                            azure:
-                              type: object
-                              properties:
-                                container:
-                                  type: string
-                                  description: "Name of the container, which must already exist. Example: backups."
-                                  pattern: "^[a-z0-9](-?[a-z0-9])*$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                      message: must have a valid format, such as backups
-                                  maxLength: 63
-                                prefix:
-                                  type: string
-                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
-                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                      message: must have a valid format, such as backups/payments
-                                  maxLength: 512
-                                account:
-                                  type: string
-                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
-                                  pattern: "^[a-z0-9]+$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]+$')"
-                                      message: must have a valid format, such as payments
-                                  maxLength: 24
-                                endpoint:
-                                  type: string
-                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
-                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
-                                      message: "must have a valid format, such as https://payments.blob.core.windows.net"
-                                  maxLength: 253
-                                credentialsSecretRef:
-                                  type: object
-                                  properties:
-                                    name:
-                                      type: string
-                                      description: "Name of an object in the same namespace. Example: payments."
-                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                      x-kubernetes-validations:
-                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: must have a valid format, such as payments
-                                      maxLength: 253
-                                  required:
-                                    - name
-                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
-                              required:
-                                - container
-                                - credentialsSecretRef
-                              description: A container in Azure Blob Storage.
-                            volume:
-                              type: object
-                              properties:
-                                claimName:
-                                  type: string
-                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
-                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                                  x-kubernetes-validations:
-                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: must have a valid format, such as backups
-                                  maxLength: 253
-                              required:
-                                - claimName
-                              description: A volume that every member mounts.
+                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                              message: must have a valid format, such as payments
+                          maxLength: 253
+                      required:
+                        - name
+                      description: The Secret in the same namespace with the entry replication.key, which all sites share. It is mounted as the members' --replication-credentials-dir. Changes to the Secret take effect without a restart.
+                    tlsSecretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: "Name of an object in the same namespace. Example: payments."
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                           x-kubernetes-validations:
-                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                              message: a backup target must set exactly one of 's3', 'azure' and 'volume'
-                          description: The backup location of the primary, for a standby that cannot connect to it.
-                          nullable: true
-                        encryptionKeySecretRef:
-                          type: object
-                          properties:
-                            name:
-                              type: string
-                              description: "Name of a Secret in the same namespace. Example: payments."
-                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: must have a valid format, such as payments
-                              maxLength: 253
-                            key:
-                              type: string
-                              description: "Key in the Secret that contains the encryption key. Default: key."
-                              pattern: "^[-._a-zA-Z0-9]+$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                  message: must have a valid format, such as key
-                              maxLength: 253
-                          required:
-                            - name
-                          description: The Secret in the same namespace that contains the key to decrypt the backups.
-                      x-kubernetes-validations:
-                        - rule: "has(self.endpoints) != has(self.backup)"
-                          message: a source must set exactly one of 'endpoints' and 'backup'
-                        - rule: "!has(self.backup) || !has(self.backup.volume)"
-                          message: a standby cannot follow backups on a volume; use 's3' or 'azure'
-                        - rule: "!has(self.credentialsSecretRef) || !has(self.backup)"
-                          message: credentialsSecretRef applies to 'endpoints'; set the credentials of a backup location in 's3' or 'azure'
-                        - rule: "!has(self.encryptionKeySecretRef) || has(self.backup)"
-                          message: encryptionKeySecretRef applies only to 'backup'; remove it
-                      description: The cluster at the other site. An empty cluster becomes its standby. A cluster that has data remains the primary, and becomes the standby when the source is promoted. Changes do not restart the members.
-                      nullable: true
+                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                              message: must have a valid format, such as payments
+                          maxLength: 253
+                      required:
+                        - name
+                      description: The Secret in the same namespace with ca.crt, tls.crt and tls.key for connections to the other sites. The certificate does not have to name a user. The members start even if the Secret does not exist yet.
                     promotion:
                       type: object
                       properties:
@@ -2066,6 +1901,19 @@ spec:
                           enum:
                             - Switchover
                             - Failover
+                        ignore:
+                          type: array
+                          items:
+                            type: string
+                            pattern: "^[A-Za-z]+$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^[A-Za-z]+$')"
+                                message: must have a valid format, such as PrimaryResponds
+                            maxLength: 40
+                          description: The obstacles despite which a failover proceeds, such as PrimaryResponds. A rejected failover names them.
+                          x-kubernetes-list-type: set
+                          maxItems: 64
+                          nullable: true
                       required:
                         - epoch
                       description: Promotes this standby to primary, once. Removing the field cancels a switchover that has not completed, and has no effect afterward.
@@ -2075,19 +1923,26 @@ spec:
                         revision:
                           type: integer
                           format: int64
-                          description: The revision of the data to discard, from status.replication.revision, such as 120000. No data is discarded at any other revision, or while the cluster has not diverged.
+                          description: The revision of the data to discard, from status.replication.revision, such as 120000. No data is discarded at any other revision, or while the cluster can follow the primary.
                           minimum: 1
                           maximum: 9000000000000000000
+                        inPlace:
+                          type: boolean
+                          description: "Discards the data before the copy begins, for volumes that have no room for both. Default: False."
+                        allowUnrelated:
+                          type: boolean
+                          description: "Allows a primary that has no history in common with this cluster. Default: False."
                       required:
                         - revision
-                      description: Discards all data of a cluster that has diverged from the source, and copies the source again. List the lost writes first.
+                      description: Replaces all data of a cluster that has diverged with a copy of the primary. List the lost writes first.
+                  required:
+                    - credentialsSecretRef
                   x-kubernetes-validations:
-                    - rule: "!has(self.promotion) || !has(self.source) || !has(self.source.backup) || (has(self.promotion.mode) && self.promotion.mode == 'Failover')"
-                      message: a standby that follows a backup location cannot fence the primary; stop the primary and set promotion.mode to Failover, or set source.endpoints for a switchover
-                    - rule: "!has(self.rejoin) || has(self.source)"
-                      message: rejoin copies the source again, so it requires source
+                    - rule: "has(self.site) == has(self.sites) && (!has(self.site) || self.sites.exists(s, s.name == self.site))"
+                      message: site must be the name of one of the sites
+                    - rule: "has(self.sites) || !(has(self.promotion) || has(self.rejoin))"
+                      message: promotion and rejoin require sites
                   description: Makes the cluster a standby of a cluster at another site, and controls switchover, failover and failback (replica in CloudNativePG).
-                  nullable: true
                 spread:
                   type: array
                   items:
@@ -5752,18 +5607,28 @@ spec:
                   properties:
                     role:
                       type: string
-                      description: Primary, Standby or Fenced. A standby serves only serializable reads and watches. A fenced cluster is a former primary that serves no keys.
+                      description: Primary, Standby, Fenced or Waiting. A standby serves only serializable reads and watches. A fenced cluster has stepped down or diverged, and a waiting one has not heard from the other sites. Neither serves keys.
                     epoch:
                       type: integer
                       format: int64
                       description: The number of promotions in the history of the data.
                     stage:
                       type: string
-                      description: Pending until a new standby has reached its source, and then Copying, Following or SwitchingOver. It is Monitoring while a primary or fenced cluster watches its source for a promotion.
+                      description: Copying, Following or SwitchingOver, or Monitoring while the cluster follows no other site.
                     revision:
                       type: integer
                       format: int64
                       description: The cluster's revision. On a standby, this is the last replicated revision. Absent on a healthy primary.
+                    verifiedRevision:
+                      type: integer
+                      format: int64
+                      description: The revision through which a standby's keys are known to equal the primary's.
+                    promotable:
+                      type: boolean
+                      description: Whether a failover to this cluster would work. Absent on the primary.
+                    primarySite:
+                      type: string
+                      description: The site that was last promoted.
                     revisionTime:
                       type: string
                       format: date-time

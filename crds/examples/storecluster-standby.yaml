@@ -1,5 +1,5 @@
-# A standby of a StoreCluster at another site. The Secret example-root must contain the primary's root password, and
-# east-client must contain ca.crt, tls.crt and tls.key from the primary's client Secret.
+# A standby of a StoreCluster at another site. The Secret example-root must contain the primary's root password,
+# example-sites the replication.key of both sites, and east-client ca.crt, tls.crt and tls.key for the primary.
 # `kubectl wait storecluster/example-standby --for=condition=Ready` returns once the standby is in sync.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
@@ -13,10 +13,15 @@ spec:
     rootSecretRef:
       name: example-root
   replication:
-    source:
-      endpoints:
-        - https://example.east.example.com:2379
-      credentialsSecretRef:
-        name: east-client
+    site: west
+    sites:
+      - name: east
+        endpoints: [https://example.east.example.com:2379]
+      - name: west
+        endpoints: [https://example.west.example.com:2379]
+    credentialsSecretRef:
+      name: example-sites
+    tlsSecretRef:
+      name: east-client
     # To switch over, request the epoch after status.replication.epoch:
     # promotion: {epoch: 1}

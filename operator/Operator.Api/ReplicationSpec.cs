@@ -9,19 +9,37 @@ namespace Operator.Api;
 /// Instead, each request names the state that it applies to, and has no effect in any later state.
 /// </remarks>
 [Cel(
-    "!has(self.promotion) || !has(self.source) || !has(self.source.backup)"
-        + " || (has(self.promotion.mode) && self.promotion.mode == 'Failover')",
-    "a standby that follows a backup location cannot fence the primary; stop the primary and set promotion.mode to"
-        + " Failover, or set source.endpoints for a switchover"
+    "has(self.site) == has(self.sites) && (!has(self.site) || self.sites.exists(s, s.name == self.site))",
+    "site must be the name of one of the sites"
 )]
-[Cel("!has(self.rejoin) || has(self.source)", "rejoin copies the source again, so it requires source")]
+[Cel("has(self.sites) || !(has(self.promotion) || has(self.rejoin))", "promotion and rejoin require sites")]
 public sealed record ReplicationSpec
 {
+    [Doc("The name of this cluster in sites, such as east.")]
+    [Pattern(Patterns.NamespaceName, "east", MaxLength = 63)]
+    public string? Site { get; init; }
+
     [Doc(
-        "The cluster at the other site. An empty cluster becomes its standby. A cluster that has data remains the"
-            + " primary, and becomes the standby when the source is promoted. Changes do not restart the members."
+        "The primary and its standbys, such as east and west. Use the same list at every site. An empty cluster becomes"
+            + " a standby, and if all sites are empty, the first becomes the primary. A change restarts the members."
     )]
-    public ReplicationSourceSpec? Source { get; init; }
+    [ListMap("name")]
+    [Cel("size(self) > 1", "must list at least two sites")]
+    public IReadOnlyList<SiteSpec>? Sites { get; init; }
+
+    [JsonPropertyName("credentialsSecretRef")]
+    [Doc(
+        "The Secret in the same namespace with the entry replication.key, which all sites share. It is mounted as the"
+            + " members' --replication-credentials-dir. Changes to the Secret take effect without a restart."
+    )]
+    public required LocalReference CredentialsSecret { get; init; }
+
+    [JsonPropertyName("tlsSecretRef")]
+    [Doc(
+        "The Secret in the same namespace with ca.crt, tls.crt and tls.key for connections to the other sites. The"
+            + " certificate does not have to name a user. The members start even if the Secret does not exist yet."
+    )]
+    public LocalReference? TlsSecret { get; init; }
 
     [Doc(
         "Promotes this standby to primary, once. Removing the field cancels a switchover that has not completed, and"
@@ -29,51 +47,24 @@ public sealed record ReplicationSpec
     )]
     public PromotionSpec? Promotion { get; init; }
 
-    [Doc(
-        "Discards all data of a cluster that has diverged from the source, and copies the source again. List the lost"
-            + " writes first."
-    )]
+    [Doc("Replaces all data of a cluster that has diverged with a copy of the primary. List the lost writes first.")]
     public RejoinSpec? Rejoin { get; init; }
 }
 
-[Cel("has(self.endpoints) != has(self.backup)", "a source must set exactly one of 'endpoints' and 'backup'")]
-[Cel(
-    "!has(self.backup) || !has(self.backup.volume)",
-    "a standby cannot follow backups on a volume; use 's3' or 'azure'"
-)]
-[Cel(
-    "!has(self.credentialsSecretRef) || !has(self.backup)",
-    "credentialsSecretRef applies to 'endpoints'; set the credentials of a backup location in 's3' or 'azure'"
-)]
-[Cel(
-    "!has(self.encryptionKeySecretRef) || has(self.backup)",
-    "encryptionKeySecretRef applies only to 'backup'; remove it"
-)]
-public sealed record ReplicationSourceSpec
+public sealed record SiteSpec
 {
+    [Doc("The name of the site, such as east.")]
+    [Pattern(Patterns.NamespaceName, "east", MaxLength = 63)]
+    public required string Name { get; init; }
+
     [Doc(
-        "Client URLs of the other cluster, such as https://orders.east.example.com:2379. Do not use a name that moves"
+        "Client URLs of its cluster, such as https://orders.east.example.com:2379. Do not use a name that moves"
             + " between the sites."
     )]
     [ListSet]
     [Pattern($"^{Patterns.Origin}/?$", "https://orders.east.example.com:2379", MaxLength = 300)]
     [Cel("size(self) > 0", "must list at least one client URL")]
-    public IReadOnlyList<string>? Endpoints { get; init; }
-
-    [JsonPropertyName("credentialsSecretRef")]
-    [Doc(
-        "The Secret in the same namespace with the credentials for the endpoints: ca.crt, tls.crt and tls.key for TLS,"
-            + " and username and password for authentication. Without a password, the root password of spec.auth is"
-            + " used. Changes to the Secret take effect without a restart."
-    )]
-    public LocalReference? CredentialsSecret { get; init; }
-
-    [Doc("The backup location of the primary, for a standby that cannot connect to it.")]
-    public BackupTargetSpec? Backup { get; init; }
-
-    [JsonPropertyName("encryptionKeySecretRef")]
-    [Doc("The Secret in the same namespace that contains the key to decrypt the backups.")]
-    public BackupKeyReference? EncryptionKeySecret { get; init; }
+    public required IReadOnlyList<string> Endpoints { get; init; }
 }
 
 public sealed record PromotionSpec
@@ -95,14 +86,27 @@ public sealed record PromotionSpec
     [Default(Switchover)]
     [OneOf(Switchover, Failover)]
     public string Mode { get; init; } = Switchover;
+
+    [Doc("The obstacles despite which a failover proceeds, such as PrimaryResponds. A rejected failover names them.")]
+    [ListSet]
+    [Pattern("^[A-Za-z]+$", "PrimaryResponds", MaxLength = 40)]
+    public IReadOnlyList<string>? Ignore { get; init; }
 }
 
 public sealed record RejoinSpec
 {
     [Doc(
         "The revision of the data to discard, from status.replication.revision, such as 120000. No data is discarded"
-            + " at any other revision, or while the cluster has not diverged."
+            + " at any other revision, or while the cluster can follow the primary."
     )]
     [Range(1, 9_000_000_000_000_000_000)]
     public required long Revision { get; init; }
+
+    [Doc("Discards the data before the copy begins, for volumes that have no room for both.")]
+    [Default(false)]
+    public bool InPlace { get; init; }
+
+    [Doc("Allows a primary that has no history in common with this cluster.")]
+    [Default(false)]
+    public bool AllowUnrelated { get; init; }
 }

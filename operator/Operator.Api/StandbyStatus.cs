@@ -8,25 +8,33 @@ public sealed record StandbyStatus
 {
     public const string Primary = "Primary",
         Standby = "Standby",
-        Fenced = "Fenced";
+        Fenced = "Fenced",
+        Waiting = "Waiting";
 
     [Doc(
-        "Primary, Standby or Fenced. A standby serves only serializable reads and watches. A fenced cluster is a former"
-            + " primary that serves no keys."
+        "Primary, Standby, Fenced or Waiting. A standby serves only serializable reads and watches. A fenced"
+            + " cluster has"
+            + " stepped down or diverged, and a waiting one has not heard from the other sites. Neither serves keys."
     )]
     public required string Role { get; init; }
 
     [Doc("The number of promotions in the history of the data.")]
     public long? Epoch { get; init; }
 
-    [Doc(
-        "Pending until a new standby has reached its source, and then Copying, Following or SwitchingOver. It is"
-            + " Monitoring while a primary or fenced cluster watches its source for a promotion."
-    )]
+    [Doc("Copying, Following or SwitchingOver, or Monitoring while the cluster follows no other site.")]
     public string? Stage { get; init; }
 
     [Doc("The cluster's revision. On a standby, this is the last replicated revision. Absent on a healthy primary.")]
     public long? Revision { get; init; }
+
+    [Doc("The revision through which a standby's keys are known to equal the primary's.")]
+    public long? VerifiedRevision { get; init; }
+
+    [Doc("Whether a failover to this cluster would work. Absent on the primary.")]
+    public bool? Promotable { get; init; }
+
+    [Doc("The site that was last promoted.")]
+    public string? PrimarySite { get; init; }
 
     [Doc("Time at which the primary wrote the last replicated revision.")]
     public DateTime? RevisionTime { get; init; }

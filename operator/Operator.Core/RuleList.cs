@@ -85,9 +85,8 @@ public static class RuleList
         // Repair pods without waiting for a quorum. Rollback selects the template with which a stuck pod restarts.
         new("Rollback", Rollback.Start),
         new("RestartStuckPod", RestartRules.RestartStuckPod),
-        // Replication precedes Authentication, which halts while the root password is rejected. A password change
-        // reaches a standby only after its link has the new password. Rejoin and Promotion use the link from Source.
-        new("Source", LinkRules.Source),
+        // Replication precedes Authentication, which halts while the root password is rejected.
+        new("Sites", LinkRules.Sites),
         new("Rejoin", LinkRules.Rejoin),
         new("Promotion", PromotionRules.Reconcile),
         // Authentication precedes Quorum, because the operator may need a login to read the member list.

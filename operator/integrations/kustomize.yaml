@@ -29,11 +29,8 @@ nameReference:
       - { kind: StoreCluster, path: spec/podTemplate/spec/initContainers/envFrom/secretRef/name }
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/projected/sources/secret/name }
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/secret/secretName }
-      - { kind: StoreCluster, path: spec/replication/source/backup/azure/credentialsSecretRef/name }
-      - { kind: StoreCluster, path: spec/replication/source/backup/s3/caSecretRef/name }
-      - { kind: StoreCluster, path: spec/replication/source/backup/s3/credentialsSecretRef/name }
-      - { kind: StoreCluster, path: spec/replication/source/credentialsSecretRef/name }
-      - { kind: StoreCluster, path: spec/replication/source/encryptionKeySecretRef/name }
+      - { kind: StoreCluster, path: spec/replication/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/replication/tlsSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/memberSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/operatorSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/peer/issuer/provided/memberSecretRef/name }
@@ -72,5 +69,4 @@ nameReference:
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/volume/claimName }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/volume/claimName }
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/persistentVolumeClaim/claimName }
-      - { kind: StoreCluster, path: spec/replication/source/backup/volume/claimName }
       - { kind: StoreRestore, path: spec/from/volume/claimName }

@@ -144,6 +144,9 @@ public sealed class MemberClient : IDisposable
             {
                 HttpHandler = CreateHandler(),
                 DisposeHttpClient = true,
+                // The default backoff grows to two minutes, for which two primaries would outlast a partition.
+                InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
+                MaxReconnectBackoff = TimeSpan.FromSeconds(1),
                 MaxSendMessageSize = Options.MaxRequestBytes,
                 MaxReceiveMessageSize = Options.MaxResponseBytes,
             }

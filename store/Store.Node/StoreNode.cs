@@ -59,6 +59,7 @@ public sealed class StoreNode : IAsyncDisposable
     Task retired = Task.CompletedTask;
     RocksEngine engine;
     int disposed;
+    DiskMonitor? disks;
 
     /// <summary>Creates and connects the components of the member.</summary>
     /// <param name="storage">
@@ -237,6 +238,9 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>Serves a request for <see cref="PeerHandshake.Path"/> until the connection closes.</summary>
     public Task ServePeerAsync(HttpContext http) => server.ServeAsync(http);
 
+    /// <summary>The free space on this member's disk, excluding its reserve.</summary>
+    public long FreeDiskBytes => disks?.FreeBytes ?? 0;
+
     void ConnectComponents(bool isNew)
     {
         network.Reachable = id => Loop.Post(replica => replica.ReportConnected(id));
@@ -292,7 +296,7 @@ public sealed class StoreNode : IAsyncDisposable
         writer.Start();
         flusher.Start();
         Loop.Start();
-        var disks = CreateDiskMonitor();
+        disks = CreateDiskMonitor();
         background = Task.WhenAll(
             StopOnFailureAsync(Loop.MonitorAsync(stopping.Token)),
             StopOnFailureAsync(PublishAttributesAsync()),
@@ -301,7 +305,7 @@ public sealed class StoreNode : IAsyncDisposable
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
             StopOnFailureAsync(disks.RunAsync(stopping.Token)),
-            StopOnFailureAsync(CreateTrimmer(disks).RunAsync(stopping.Token)),
+            StopOnFailureAsync(CreateTrimmer().RunAsync(stopping.Token)),
             StopOnFailureAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
@@ -310,7 +314,7 @@ public sealed class StoreNode : IAsyncDisposable
         new(options.Integrity, data, () => Engine, flusher, writer, Loop, time, logger, stopping.Token);
 
     // A closure in RunAsync would also capture the initial state, and keep it in memory after a snapshot replaces it.
-    HistoryTrimmer CreateTrimmer(DiskMonitor disks) => new(options, Loop, () => disks.FreeBytes, time, logger);
+    HistoryTrimmer CreateTrimmer() => new(options, Loop, () => FreeDiskBytes, time, logger);
 
     DiskMonitor CreateDiskMonitor() =>
         new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, logger);

@@ -191,4 +191,7 @@ public enum StoreError
     FenceRejected,
     InvalidBatch,
     RoleTenantsDisabled,
+
+    /// <summary>The cluster has not heard from its other sites yet.</summary>
+    ClusterWaiting,
 }

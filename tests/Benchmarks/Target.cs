@@ -38,11 +38,12 @@ sealed class Target : IAsyncDisposable
     public MemberProcess Leader { get; private set; }
 
     /// <summary>Starts the members and waits for a leader.</summary>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken, bool servesKeys = true)
     {
         foreach (var member in Cluster.Members)
             member.Start();
-        await Cluster.WaitUntilReadyAsync(cancellationToken);
+        if (servesKeys)
+            await Cluster.WaitUntilReadyAsync(cancellationToken);
         Leader = await Cluster.LeaderAsync(cancellationToken);
     }
 

@@ -82,7 +82,13 @@ sealed class History
         // that a cluster rejects because of its role.
         if (
             reply.Result?.Error
-            is not (null or StoreError.NotPrimary or StoreError.StandbyCopying or StoreError.ClusterFenced)
+            is not (
+                null
+                or StoreError.NotPrimary
+                or StoreError.StandbyCopying
+                or StoreError.ClusterFenced
+                or StoreError.ClusterWaiting
+            )
         )
             operation.CompletedAt = step;
         operation.Finished?.Invoke();

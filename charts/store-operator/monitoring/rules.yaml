@@ -434,9 +434,18 @@ groups:
             {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} has been copying its source for an
             hour.
           description: >-
-            A standby cannot be promoted until its copy is complete. Check that the number of copied bytes in the status
-            is increasing.
+            A standby has no current data until its copy is complete. Check that the number of copied bytes in the
+            status is increasing.
           runbook_url: operator/docs/runbooks.md#storereplicationcopyslow
+      - alert: StoreStandbyNotReady
+        expr: max by (job, reason) (storecluster_replication_failed_check{job=~"etcd/.*"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The standby {{ $labels.job }} fails the readiness check {{ $labels.reason }}.
+          description: A failover to this cluster may not work. Run "store standby status" for the remedy.
+          runbook_url: operator/docs/runbooks.md#storestandbynotready
       - alert: StoreSwitchoverStuck
         expr: max by (job, tenant) (storecluster_replication_switching_over{job=~"etcd/.*"}) == 1
         for: 2m
@@ -497,8 +506,7 @@ groups:
             condition. The backup agents continue to take their automatic backups.
           runbook_url: operator/docs/runbooks.md#storebackupschedulestopped
       - alert: StoreBackupMissing
-        # On a standby with authentication, backups are paused and the BackupReady condition is Unknown.
-        expr: max by (namespace, cluster) (store_backup_full_backups) == 0 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
+        expr: max by (namespace, cluster) (store_backup_full_backups) == 0
         for: 1h
         labels:
           severity: critical
@@ -507,7 +515,7 @@ groups:
           description: The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
           runbook_url: operator/docs/runbooks.md#storebackupmissing
       - alert: StoreBackupFailing
-        expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
+        expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
         for: 10m
         labels:
           severity: warning
@@ -544,7 +552,7 @@ groups:
             be restorable, and "store snapshot restore" reports which one.
           runbook_url: operator/docs/runbooks.md#storebackupverificationfailed
       - alert: StoreBackupVerificationOverdue
-        expr: time() - max by (namespace, cluster) (store_backup_verification_timestamp_seconds) > 10 * 86400 unless on (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="Unknown"} == 1 and on (namespace, cluster) storecluster_replication_role{role="primary"} == 0)
+        expr: time() - max by (namespace, cluster) (store_backup_verification_timestamp_seconds) > 10 * 86400
         for: 1h
         labels:
           severity: warning

@@ -25,9 +25,15 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         var view = writer.View;
         if (await IsStaleAsync(writer))
             return null;
+        if (step is DeleteAgentSecret outdated)
+            return await writer.DeleteAsync<V1Secret>(SystemUser.Agents.SecretOf(view.Name), outdated.SecretUid);
         if (step is CreateLogin create)
         {
-            var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            var shared =
+                create.Login == SystemUser.Agents
+                    ? await observer.ReadSharedPasswordAsync(view.Cluster, cancellation)
+                    : null;
+            var password = shared ?? RandomNumberGenerator.GetHexString(32, lowercase: true);
             // Keep the cached token. If the previous Secret was lost, the operator needs that token to set the new
             // password.
             return await writer.CreateAsync(create.Login.Build(view.Cluster, password)) is { Conflict: false } error

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Errors;
@@ -6,7 +5,6 @@ using Operator.Controller.Members;
 using Operator.Controller.Observers;
 using Operator.Core.Model;
 using Operator.Core.Replication;
-using Store.Protocol.Replication;
 
 namespace Operator.Controller.Executors;
 
@@ -31,35 +29,16 @@ sealed class ReplicationExecutor(ReplicationObserver observer)
         return await (
             step switch
             {
-                FollowSource => FollowAsync(view, client, cancellation),
                 RemoveLink => client.CancelAsync(WholeCluster, remove: true),
-                PromoteStandby promote => client.PromoteAsync(WholeCluster, force: promote.AllowsFailover),
+                PromoteStandby promote => client.PromoteAsync(
+                    WholeCluster,
+                    promote.AllowsFailover,
+                    view.Spec.Replication?.Promotion?.Ignore
+                ),
                 CancelSwitchover => client.CancelAsync(WholeCluster, remove: false),
-                RejoinSource rejoin => client.RejoinAsync(rejoin.Revision),
+                RejoinSource rejoin => client.RejoinAsync(rejoin.Request),
                 _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
             }
         );
-    }
-
-    /// <summary>
-    /// Sends the source and its credentials. If a Secret has become unusable since the step was planned, nothing is
-    /// sent, and the next reconcile reports the Secret.
-    /// </summary>
-    async Task<ReconcileError?> FollowAsync(ClusterView view, ReplicationClient client, CancellationToken cancellation)
-    {
-        if ((await observer.ReadCredentialsAsync(view, cancellation)).Credentials is not { } credentials)
-            return null;
-        var spec = view.Spec.Replication!.Source!;
-        var source = new Source
-        {
-            Urls = { spec.Endpoints ?? [spec.Backup!.Url!] },
-            Endpoint = spec.Backup?.S3?.Endpoint ?? spec.Backup?.Azure?.Endpoint ?? "",
-            Region = spec.Backup?.S3?.Region ?? "",
-            PathStyle = spec.Backup?.S3?.PathStyle ?? false,
-            Version = credentials.Version,
-        };
-        foreach (var (name, content) in credentials.Files)
-            source.Files[name] = ByteString.CopyFrom(content);
-        return await client.FollowAsync(WholeCluster, source);
     }
 }

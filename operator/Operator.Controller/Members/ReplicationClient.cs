@@ -1,3 +1,4 @@
+using Operator.Api;
 using Operator.Controller.Errors;
 using Operator.Core.Model;
 using Operator.Core.Replication;
@@ -35,10 +36,20 @@ sealed class ReplicationClient(MemberSession member)
         );
     }
 
-    public Task<ReconcileError?> PromoteAsync(string tenant, bool force = false) =>
+    /// <param name="ignore">The names of the obstacles to ignore. Unknown names have no effect.</param>
+    public Task<ReconcileError?> PromoteAsync(
+        string tenant,
+        bool force = false,
+        IReadOnlyList<string>? ignore = null
+    ) =>
         member.ChangeAsync(async () =>
             await member.Replication.PromoteAsync(
-                new() { Tenant = tenant, Force = force },
+                new()
+                {
+                    Tenant = tenant,
+                    Force = force,
+                    Ignore = { Enum.GetValues<ProblemReason>().Where(reason => ignore?.Contains($"{reason}") == true) },
+                },
                 member.Options(ProbeTimeout)
             )
         );
@@ -54,10 +65,18 @@ sealed class ReplicationClient(MemberSession member)
         return member.ChangeAsync(async () => await member.Replication.CancelAsync(request, member.LongTimeout));
     }
 
-    /// <summary>Discards the cluster's data, provided that it is still at <paramref name="revision"/>.</summary>
-    public Task<ReconcileError?> RejoinAsync(long revision) =>
+    /// <summary>Replaces the cluster's data, provided that it is still at the requested revision.</summary>
+    public Task<ReconcileError?> RejoinAsync(RejoinSpec rejoin) =>
         member.ChangeAsync(async () =>
-            await member.Replication.RejoinAsync(new() { Revision = revision }, member.Options(ProbeTimeout))
+            await member.Replication.RejoinAsync(
+                new()
+                {
+                    Revision = rejoin.Revision,
+                    InPlace = rejoin.InPlace,
+                    AllowUnrelated = rejoin.AllowUnrelated,
+                },
+                member.Options(ProbeTimeout)
+            )
         );
 
     static ReplicationState Read(ReplicationStatus status) =>
@@ -67,7 +86,9 @@ sealed class ReplicationClient(MemberSession member)
             Promotions = [.. status.Epochs.Where(epoch => epoch.Number > 0).Select(Read)],
             Link = status.Cluster is { } link ? Read(link) : null,
             Tenants = [.. status.Tenants.Select(Read)],
-            IsSuperseded = status.IsSuperseded,
+            Epoch = checked((long)(status.Latest?.Number ?? 0)),
+            PrimarySite = status.Latest is { } latest ? BoundedText.Truncate(latest.Site) : null,
+            Obstacle = Read(status.Readiness?.Obstacles.FirstOrDefault()),
             DivergedAfter = status.DivergedAfter > 0 ? status.DivergedAfter : null,
         };
 
@@ -77,7 +98,7 @@ sealed class ReplicationClient(MemberSession member)
             Math.Max(0, epoch.StartRevision),
             Time(epoch.StartRevisionTimeMs),
             Time(epoch.PromotedTimeMs),
-            epoch.Forced
+            epoch.Cause == EpochCause.Failover
         );
 
     static LinkState Read(LinkStatus status)
@@ -88,16 +109,14 @@ sealed class ReplicationClient(MemberSession member)
         {
             Tenant = status.Tenant,
             Id = link.Id,
-            SourceUrls = [.. link.Source?.Urls ?? []],
-            SourceVersion = link.Source?.Version ?? "",
             Goal = Convert<LinkGoal>(link.Intent),
             Attempt = link.Attempt,
             IsFencing = link.IsFencing,
-            WasPromoted = link.WasPromoted,
+            RejoinsInPlace = link.Consent?.InPlace,
+            VerifiedRevision = link.Verification is { Revision: > 0 } verified ? verified.Revision : null,
             Revision = Math.Max(0, progress.Revision),
             RevisionTime = Time(progress.RevisionTimeMs),
             SourceRevision = Math.Max(0, progress.SourceRevision),
-            SourceRole = Read(progress.SourceRole),
             Lag = TimeSpan.FromMilliseconds(Math.Max(0, status.LagMs)),
             CopiedBytes = Math.Max(0, progress.CopiedBytes),
             TotalBytes = Math.Max(0, progress.TotalBytes),
@@ -111,7 +130,7 @@ sealed class ReplicationClient(MemberSession member)
         problem is null
             ? null
             : new(
-                Enum.IsDefined(problem.Reason) ? Convert<LinkProblemKind>(problem.Reason) : LinkProblemKind.Failed,
+                Enum.GetValues<LinkProblemKind>().FirstOrDefault(kind => $"{kind}" == $"{problem.Reason}"),
                 BoundedText.Truncate(problem.Message)
             );
 

@@ -16,6 +16,14 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     public string? TokenOf(StoreCluster cluster) => tokens.Find(cluster)?.Token;
 
     /// <summary>
+    /// Returns the agents' password for a cluster with sites, or <c>null</c> if it has no usable key.
+    /// </summary>
+    public async Task<string?> ReadSharedPasswordAsync(StoreCluster cluster, CancellationToken cancellation) =>
+        cluster.Spec.Replication is { Sites: not null, CredentialsSecret.Name: var name }
+            ? ReplicationKey.AgentPassword((await ReadAsync(cluster, name, cancellation)).Value)
+            : null;
+
+    /// <summary>
     /// Reads the password Secrets. If the operator does not manage authentication for this cluster, no Secret is read
     /// and the result is <c>null</c>.
     /// </summary>
@@ -156,9 +164,15 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         CancellationToken cancellation
     )
     {
-        var access = new AgentAccess { SecretUid = secret.Uid, SecretError = secret.ReadError };
+        var access = new AgentAccess
+        {
+            SecretUid = secret.Uid,
+            SecretError = secret.ReadError,
+            DiffersFromSites =
+                await ReadSharedPasswordAsync(cluster, cancellation) is { } shared && shared != secret.Password,
+        };
         if (
-            cluster.Spec.Backup is null
+            !SystemUser.NeedsAgents(cluster.Spec)
             || secret.Password is not { } password
             || TokenOf(cluster) is not { } token
             || access.Desired == cluster.Status?.Auth?.AgentLogin

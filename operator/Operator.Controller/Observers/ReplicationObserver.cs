@@ -7,17 +7,16 @@ using Operator.Core.Replication;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Reads a cluster's role and link, and the Secrets of its source.</summary>
+/// <summary>Reads a cluster's role and link, and checks the Secret with its key.</summary>
 sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver authentication)
 {
-    /// <summary>The role is read even without spec.replication, because a standby can fence any primary.</summary>
+    /// <summary>The role is read even without spec.replication, because the field may have been removed.</summary>
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
         var state = Connect(view, cancellation) is { } client ? (await client.StatusAsync()).State : null;
-        var (credentials, error) = await ReadCredentialsAsync(view, cancellation);
         return view.With(
-            new ReplicationObservation(state) { SourceVersion = credentials?.Version, SourceError = error }
+            new ReplicationObservation(state) { SecretError = await CheckSecretAsync(view, cancellation) }
         );
     }
 
@@ -27,25 +26,12 @@ sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver
             ? new ReplicationClient(members.Session(member, authentication.TokenOf(view.Cluster), cancellation))
             : null;
 
-    /// <summary>Returns the credentials or an error. Both are <c>null</c> if the spec has no source.</summary>
-    public async Task<(SourceCredentials? Credentials, Decision.Decline? Error)> ReadCredentialsAsync(
-        ClusterView view,
-        CancellationToken cancellation
-    )
+    async Task<Decision.Decline?> CheckSecretAsync(ClusterView view, CancellationToken cancellation)
     {
-        if (view.Spec.Replication?.Source is null)
-            return default;
-        var secrets = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
-        foreach (var name in SourceCredentials.SecretNames(view.Spec))
-        {
-            var (secret, error) = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
-            if (error is { NotFound: false })
-                return (null, Unreadable(view, name, $"{error}"));
-            if (secret is not null)
-                secrets[name] = secret;
-        }
-
-        return SourceCredentials.Read(view.Spec, secrets);
+        if (view.Spec.Replication is not { CredentialsSecret.Name: var name } spec)
+            return null;
+        var (secret, error) = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
+        return error is { NotFound: false } ? Unreadable(view, name, $"{error}") : ReplicationKey.Check(spec, secret);
     }
 
     static Decision.Decline Unreadable(ClusterView view, string secret, string error) =>

@@ -113,6 +113,9 @@ public sealed record AgentAccess
     /// <summary>The error from reading the agents' Secret, or <c>null</c> if the read succeeded.</summary>
     public string? SecretError { get; init; }
 
+    /// <summary>Whether the Secret lacks the password that is derived from the key of the sites.</summary>
+    public bool DiffersFromSites { get; init; }
+
     /// <summary>The members that do not support <see cref="SystemUser.BackupRole"/>.</summary>
     public IReadOnlyList<MemberName> WithoutRole { get; init; } = [];
 

@@ -110,16 +110,10 @@ static class AuthRules
     /// </summary>
     static Decision? ReconcileAgents(ClusterView view, AgentAccess agents)
     {
-        if (view.Spec.Backup is null)
+        if (!SystemUser.NeedsAgents(view.Spec))
             return agents.SecretUid is { } unused ? new DeleteLogin(SystemUser.Agents, unused) : null;
-        if (agents.SecretError is { } error)
-            return new Decision.Decline(
-                AuthReasons.AgentSecretUnreadable,
-                $"the operator cannot read Secret {SystemUser.Agents.SecretOf(view.Name)}, which contains the"
-                    + $" credentials of the backup agents: {error}"
-            );
-        if (agents.SecretUid is null)
-            return new CreateLogin(SystemUser.Agents);
+        if (ReconcileAgentSecret(view, agents) is { } secret)
+            return secret;
         if (RoleUnknown(agents) is { } unknown)
             return unknown;
         return agents.IsGranted switch
@@ -143,6 +137,20 @@ static class AuthRules
                     + $" check which image is running on those members"
             )
             : null;
+
+    /// <summary>Creates the agents' Secret, with the password that all sites share if there are any.</summary>
+    public static Decision? ReconcileAgentSecret(ClusterView view, AgentAccess agents) =>
+        agents switch
+        {
+            { SecretError: { } error } => new Decision.Decline(
+                AuthReasons.AgentSecretUnreadable,
+                $"the operator cannot read Secret {SystemUser.Agents.SecretOf(view.Name)}, which contains the"
+                    + $" credentials of the backup agents: {error}"
+            ),
+            { SecretUid: null } => new CreateLogin(SystemUser.Agents),
+            { DiffersFromSites: true } => new DeleteAgentSecret(agents.SecretUid),
+            _ => null,
+        };
 
     static Decision? Disable(ClusterView view, AuthObservation auth) =>
         auth.Enabled switch

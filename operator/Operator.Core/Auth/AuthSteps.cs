@@ -20,7 +20,7 @@ public sealed record ManageAuth() : Step.Journal("enabling authentication")
         };
 }
 
-/// <summary>Creates the Secret of a system user, with a random password.</summary>
+/// <summary>Creates the Secret of a system user, with a random password unless the sites must share it.</summary>
 public sealed record CreateLogin(SystemUser Login)
     : AuthChange(Login == SystemUser.Agents ? "creating credentials for the backup agents" : "enabling authentication");
 
@@ -96,6 +96,9 @@ public sealed record DeleteLogin(SystemUser Login, string SecretUid)
     : AuthChange(
         Login == SystemUser.Agents ? "deleting the credentials of the backup agents" : "disabling authentication"
     );
+
+/// <summary>Deletes the agents' Secret, so that it is recreated with the password that all sites share.</summary>
+public sealed record DeleteAgentSecret(string SecretUid) : AuthChange("replacing the credentials of the backup agents");
 
 public sealed record ReleaseAuth() : Step.Journal("disabling authentication")
 {

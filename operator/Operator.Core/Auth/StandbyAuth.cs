@@ -15,15 +15,19 @@ static class StandbyAuth
     {
         if (AuthRules.CheckSecrets(view, auth) is { } problem)
             return problem;
-        return auth is { RootHasPassword: true, Root.Version: { } version } ? new RecordRootPassword(version) : null;
+        return auth is { RootHasPassword: true, Root.Version: { } version } ? new RecordRootPassword(version)
+            : view.Spec.IsAuthRequested ? AuthRules.ReconcileAgentSecret(view, auth.Agents)
+            : null;
     }
 
     /// <summary>Computes the AuthReady condition once the state of authentication is known.</summary>
     public static ConditionValue Evaluate(ClusterView view, AuthObservation auth) =>
         auth switch
         {
-            { Enabled: false } when view.AwaitsLink || view.Replication?.Link?.Phase == LinkPhase.Copying =>
-                ConditionValue.False(AuthReasons.EnablingAuth, "waiting for the users of the primary"),
+            { Enabled: false } when view.AwaitsData => ConditionValue.False(
+                AuthReasons.EnablingAuth,
+                "waiting for the users of the primary"
+            ),
             _ when auth.Enabled != view.Spec.IsAuthRequested => ConditionValue.False(
                 AuthReasons.PrimaryAuthDiffers,
                 "authentication is replicated from the primary; set spec.auth on both clusters or on neither"

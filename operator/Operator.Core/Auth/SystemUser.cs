@@ -49,6 +49,12 @@ public sealed record SystemUser
 
     public string User { get; }
 
+    /// <summary>
+    /// Returns whether the agents' user must exist. A standby that takes backups gets it from the primary.
+    /// </summary>
+    public static bool NeedsAgents(StoreClusterSpec spec) =>
+        spec.Backup is not null || spec.Replication?.Sites is not null;
+
     public string SecretOf(string cluster) => secretOf(cluster);
 
     public V1Secret Build(StoreCluster cluster, string password)
@@ -57,7 +63,8 @@ public sealed record SystemUser
         if (this == Operator)
             data[SetupKey] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(password)));
         var secret = OwnedSecret.Build(cluster, SecretOf(cluster.Metadata.Name), "Opaque", version: null, data);
-        secret.Immutable = true;
+        // The kubelet never reloads an immutable Secret, but the agents' password changes with the key of the sites.
+        secret.Immutable = this == Operator || cluster.Spec.Replication?.Sites is null;
         return secret;
     }
 }

@@ -26,11 +26,8 @@ static class BackupReadyCondition
             return view.Backup.SecretErrors is [var first, ..] errors
                 ? ConditionValue.False(first.Reason, SpecValidation.Combine(errors.Select(error => error.Message))!)
                 : ConditionValue.Unknown(Reason.Bootstrapping, "the cluster has not bootstrapped yet");
-        if (view.Cluster.AreBackupsPaused)
-            return ConditionValue.Unknown(
-                ReplicationReasons.Standby,
-                "with authentication, backups are taken only while the cluster is the primary"
-            );
+        if (view.AwaitsData)
+            return ConditionValue.Unknown(ReplicationReasons.Copying, "the standby has no data to back up yet");
         var rpo = TimeSpan.FromSeconds(backup.RecoveryPointSeconds);
         var hasReports = view.Backup.Agents.Count > 0;
         // If no agent responds, existing backups remain valid, but the operator cannot determine whether new backups

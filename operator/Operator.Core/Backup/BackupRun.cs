@@ -1,7 +1,6 @@
 using System.Globalization;
 using Operator.Api;
 using Operator.Core.Model;
-using Operator.Core.Replication;
 
 namespace Operator.Core.Backup;
 
@@ -110,8 +109,6 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} has not bootstrapped yet");
         if (cluster.Spec.Suspend)
             return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} is suspended");
-        if (cluster.AreBackupsPaused)
-            return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} is not the primary");
         if (agents.Count == 0)
             return Pending($"no backup agent of StoreCluster {backup.Spec.Cluster} is responding");
         // The existing backups must be known first. Otherwise an old backup could be mistaken for the new one.

@@ -5,6 +5,9 @@ namespace Operator.Core.Model;
 /// <summary>Builds the volumes and mounts of a member's pod.</summary>
 static class PodVolumes
 {
+    /// <summary>The file mode 0440.</summary>
+    public const int SecretMode = 288;
+
     public static V1VolumeMount Data() => new() { Name = "data", MountPath = "/data" };
 
     public static V1VolumeMount ReadOnly(string volume, string directory) =>
@@ -28,7 +31,7 @@ static class PodVolumes
             {
                 SecretName = secret,
                 Items = entries?.Select(entry => new V1KeyToPath { Key = entry, Path = entry }).ToList(),
-                DefaultMode = 288,
+                DefaultMode = SecretMode,
                 Optional = optional ? true : null,
             },
         };

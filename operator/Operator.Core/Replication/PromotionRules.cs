@@ -7,9 +7,8 @@ namespace Operator.Core.Replication;
 /// <remarks>
 /// Two checks keep an old request from promoting the cluster at an unexpected time:
 /// 1. A request applies only in the epoch before the one that it names. This holds even if the status is lost.
-/// 2. A request that is completed or does not apply is marked as such in the journal. A failover that was requested on
-/// the
-///    primary by mistake would otherwise run as soon as the other cluster has fenced it.
+/// 2. A request that is completed or does not apply is marked as such in the journal. A failover that was requested
+///    on the primary by mistake would otherwise run as soon as the other cluster has fenced it.
 /// </remarks>
 static class PromotionRules
 {
@@ -58,11 +57,15 @@ static class PromotionRules
     /// </summary>
     static string? FindUnmetPrecondition(ClusterView view, PromotionSpec request, ReplicationState state)
     {
-        if (view.AwaitsLink || state.Link?.Phase == LinkPhase.Copying)
-            return "the cluster has copied its source";
+        if (view.AwaitsData)
+            return "the cluster has copied the primary";
         var isFailoverToNextEpoch = request.Mode == PromotionSpec.Failover && request.Epoch == state.Epoch + 1;
-        if (state.Role == StoreRole.Fenced && request.Epoch > state.Epoch && !isFailoverToNextEpoch)
-            return "this fenced cluster follows the current primary";
+        if (
+            state.Role is StoreRole.Fenced or StoreRole.Waiting
+            && request.Epoch > state.Epoch
+            && !isFailoverToNextEpoch
+        )
+            return "this cluster follows the current primary";
         return null;
     }
 

@@ -1,3 +1,4 @@
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -6,6 +7,53 @@ namespace Operator.Core.Replication;
 /// <summary>Makes a cluster a standby of another cluster, and promotes it on request.</summary>
 sealed class ReplicationFeature : Feature
 {
+    const string Volume = "replication";
+    const string CredentialsDirectory = "/etc/store/replication";
+    const string SitesFlag = "--sites=";
+    static readonly string[] TlsEntries = ["ca.crt", "tls.crt", "tls.key"];
+
+    public static bool HasSites(V1PodSpec? pod) =>
+        pod?.Containers?.SelectMany(container => container.Args ?? [])
+            .Any(flag => flag.StartsWith(SitesFlag, StringComparison.Ordinal)) == true;
+
+    public override void ConfigureTemplate(PodBuilder pod)
+    {
+        if (pod.Cluster.Spec.Replication is not { } spec)
+            return;
+        List<V1VolumeProjection> sources = [new() { Secret = new() { Name = spec.CredentialsSecret.Name } }];
+        // A site's client certificate may not exist until the other site has been created.
+        if (spec.TlsSecret is { } tls)
+        {
+            var items = TlsEntries.Select(entry => new V1KeyToPath { Key = entry, Path = entry }).ToList();
+            sources.Add(
+                new()
+                {
+                    Secret = new()
+                    {
+                        Name = tls.Name,
+                        Items = items,
+                        Optional = true,
+                    },
+                }
+            );
+        }
+        pod.AddVolumes(
+            new V1Volume
+            {
+                Name = Volume,
+                Projected = new() { Sources = sources, DefaultMode = PodVolumes.SecretMode },
+            }
+        );
+        pod.Store.VolumeMounts.Add(PodVolumes.ReadOnly(Volume, CredentialsDirectory));
+        pod.Store.Args.Add($"--replication-credentials-dir={CredentialsDirectory}");
+        if (spec.Site is { } name)
+            pod.Store.Args.Add($"--site={name}");
+        if (spec.Sites is null)
+            return;
+        var pairs = spec.Sites.SelectMany(site => site.Endpoints, (site, url) => $"{site.Name}={url}");
+        pod.Store.Args.Add(SitesFlag + string.Join(',', pairs));
+    }
+
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with
         {

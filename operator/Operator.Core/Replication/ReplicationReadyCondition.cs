@@ -18,20 +18,21 @@ static class ReplicationReadyCondition
     {
         if (StandbyReport.Build(view) is null)
             return null;
-        if (view.AwaitsLink)
-            return Failure(view) ?? ConditionValue.False(ReplicationReasons.LinkPending, "connecting to the source");
         if (view.Replication is not { } state)
             return ConditionValue.Unknown(Reason.NotObserved, "cannot read the replication status from the members");
         if (state.HasDiverged)
-            return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(view, state));
+            return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(state));
         if (state.Role == StoreRole.Fenced)
-            return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(state) + LinkErrorSuffix(view, state));
+            return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(state));
+        if (state.Role == StoreRole.Waiting)
+            return ConditionValue.False(
+                ReplicationReasons.WaitingForSites,
+                $"the cluster is waiting for the other sites{ProblemSuffix(state)}"
+            );
         if (state.Link?.Problem is { } problem)
             return ConditionValue.False(ReasonOf(problem), problem.Message);
-        if (Failure(view) is { } failure)
-            return failure;
         return state is { Role: StoreRole.Standby, Link: { } link }
-            ? Standby(view, link, state.Epoch)
+            ? Standby(state, link)
             : ConditionValue.True(ReplicationReasons.Primary, $"the cluster is the primary in epoch {state.Epoch}");
     }
 
@@ -40,12 +41,7 @@ static class ReplicationReadyCondition
     /// down.
     /// </summary>
     public static ConditionValue? Missing(ClusterView view) =>
-        (!view.IsPrimary || view.Replication?.HasDiverged == true) && Evaluate(view) is { Status: not "True" } value
-            ? value with
-            {
-                Status = "False",
-            }
-            : null;
+        !view.IsPrimary && Evaluate(view) is { Status: not "True" } value ? value with { Status = "False" } : null;
 
     /// <summary>Returns the Available condition of a cluster that has a quorum, or <c>null</c> for a primary.</summary>
     public static ConditionValue? Availability(ClusterView view)
@@ -54,7 +50,7 @@ static class ReplicationReadyCondition
             return null;
         return view.Replication switch
         {
-            null => Evaluate(view),
+            null or { Role: StoreRole.Waiting } => Evaluate(view),
             { Role: StoreRole.Standby, Link.Phase: LinkPhase.Following } => ConditionValue.True(
                 ReplicationReasons.Standby,
                 "the standby serves only serializable reads and watches"
@@ -79,55 +75,36 @@ static class ReplicationReadyCondition
             _ => ReplicationReasons.ReplicationBlocked,
         };
 
-    static ConditionValue? Failure(ClusterView view) =>
-        LinkRules.Failure(view) is { } failure ? ConditionValue.False(failure.Reason, failure.Message) : null;
-
-    static ConditionValue Standby(ClusterView view, LinkState link, long epoch) =>
+    static ConditionValue Standby(ReplicationState state, LinkState link) =>
         link switch
         {
             { Phase: LinkPhase.Copying } => ConditionValue.False(ReplicationReasons.Copying, "copying the source"),
             { Goal: not LinkGoal.Follow } => ConditionValue.False(Reason.SwitchingOver, "a switchover is in progress"),
-            // The lag is ignored if the source is a backup location, because it then also grows while the primary is
-            // idle.
-            { Lag.TotalSeconds: > MaxLagSeconds } when view.Spec.Replication?.Source?.Backup is null =>
-                ConditionValue.False(
-                    ReplicationReasons.ReplicationLagging,
-                    $"the standby is more than {MaxLagSeconds} seconds behind its source"
-                ),
+            _ when state.Obstacle is { } obstacle => ConditionValue.False(
+                ReplicationReasons.NotPromotable,
+                obstacle.Message
+            ),
+            { Lag.TotalSeconds: > MaxLagSeconds } => ConditionValue.False(
+                ReplicationReasons.ReplicationLagging,
+                $"the standby is more than {MaxLagSeconds} seconds behind its source"
+            ),
             _ => ConditionValue.True(
                 ReplicationReasons.Following,
-                $"the standby is in sync; to promote it, set spec.replication.promotion.epoch to {epoch + 1}"
+                $"the standby is in sync; to promote it, set spec.replication.promotion.epoch to {state.Epoch + 1}"
             ),
         };
 
-    static string DescribeDivergence(ClusterView view, ReplicationState state)
-    {
-        var writes = state.DivergedAfter is { } common ? $"writes after revision {common}" : "latest writes";
-        var source = state.Link is null ? "set spec.replication.source to the new primary, and " : "";
-        // The revision of a cluster that still accepts writes would change the message in every reconcile.
-        var revision = state.Role == StoreRole.Primary ? "status.replication.revision" : $"{state.Revision}";
-        return $"the source lacks this cluster's {writes}; list them with 'store standby lost-writes' (see {Guide})."
-            + $" To discard this cluster's data and copy the source, {source}set spec.replication.rejoin.revision to"
-            + $" {revision}{LinkErrorSuffix(view, state)}";
-    }
+    static string DescribeDivergence(ReplicationState state) =>
+        state.Link?.RejoinsInPlace is not null
+            ? $"copying the primary to replace the diverged data{ProblemSuffix(state)}"
+            : $"{state.Link?.Problem?.Message} (see {Guide}). To replace this cluster's data with a copy of the"
+                + " primary,"
+                + $" set spec.replication.rejoin.revision to {state.Revision}";
 
     static string DescribeFence(ReplicationState state) =>
-        state switch
-        {
-            { IsSuperseded: false } => "another cluster has fenced this one for a switchover. If that cluster is lost,"
-                + $" set spec.replication.promotion to epoch {state.Epoch + 1} with mode Failover",
-            { Link: null } =>
-                "another cluster has been promoted; set spec.replication.source to it, to become its standby",
-            _ => "another cluster has been promoted, and this cluster does not follow it yet",
-        };
+        $"another site is taking over, and this cluster does not follow it yet{ProblemSuffix(state)}. If that site is"
+        + $" lost, set spec.replication.promotion to epoch {state.Epoch + 1} with mode Failover";
 
-    /// <summary>
-    /// Returns a message suffix with the reason why a former primary cannot reach the new one, or an empty string.
-    /// </summary>
-    static string LinkErrorSuffix(ClusterView view, ReplicationState state)
-    {
-        if (LinkRules.Failure(view) is { } failure)
-            return $" ({failure.Message})";
-        return state.Link?.Problem is { Kind: not LinkProblemKind.Diverged } problem ? $" ({problem.Message})" : "";
-    }
+    static string ProblemSuffix(ReplicationState state) =>
+        state.Link?.Problem is { } problem ? $" ({problem.Message})" : "";
 }

@@ -11,11 +11,11 @@ public static class ReplicationReasons
 
     [ReasonInfo(ReasonClass.InProgress)]
     public static readonly Reason Copying = Reason.Named(),
-        LinkPending = Reason.Named(),
         PromotionPending = Reason.Named();
 
     [ReasonInfo(ReasonClass.Waiting)]
-    public static readonly Reason Standby = Reason.Named();
+    public static readonly Reason Standby = Reason.Named(),
+        WaitingForSites = Reason.Named();
 
     [ReasonInfo(ReasonClass.Recovering)]
     public static readonly Reason FailedOver = Reason.Named(),
@@ -28,7 +28,8 @@ public static class ReplicationReasons
         PromotionRejected = Reason.Named(),
         ReplicationBlocked = Reason.Named(),
         SourceRejected = Reason.Named(),
-        SourceRequired = Reason.Named(),
+        SitesRequired = Reason.Named(),
         SourceUnreachable = Reason.Named(),
-        SwitchoverFailed = Reason.Named();
+        SwitchoverFailed = Reason.Named(),
+        NotPromotable = Reason.Named();
 }

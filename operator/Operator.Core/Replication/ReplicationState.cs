@@ -14,17 +14,20 @@ public sealed record ReplicationState(StoreRole Role)
     /// <summary>The links of the tenants that are moving to this cluster.</summary>
     public IReadOnlyList<LinkState> Tenants { get; init; } = [];
 
-    /// <summary>Whether a fenced cluster knows that another cluster has been promoted.</summary>
-    public bool IsSuperseded { get; init; }
+    /// <summary>The site that was last promoted, or <c>null</c> if the cluster knows of none.</summary>
+    public string? PrimarySite { get; init; }
+
+    /// <summary>The first reason why a failover to this cluster would not work.</summary>
+    public LinkProblem? Obstacle { get; init; }
 
     /// <summary>The last revision in common with the promoted cluster, if this cluster has later ones.</summary>
     public long? DivergedAfter { get; init; }
 
     /// <summary>Whether the cluster has writes that its source or the promoted cluster lacks.</summary>
-    public bool HasDiverged => DivergedAfter is not null || Link?.Problem?.Kind == LinkProblemKind.Diverged;
+    public bool HasDiverged => DivergedAfter is not null;
 
-    /// <summary>The number of promotions.</summary>
-    public long Epoch => Promotions.Count > 0 ? Promotions[^1].Epoch : 0;
+    /// <summary>The number of promotions that the cluster knows of.</summary>
+    public long Epoch { get; init; }
 }
 
 public enum StoreRole
@@ -32,6 +35,7 @@ public enum StoreRole
     Primary,
     Standby,
     Fenced,
+    Waiting,
 }
 
 /// <summary>The start of an epoch.</summary>
@@ -47,11 +51,6 @@ public sealed record LinkState(LinkPhase Phase)
     /// <summary>Identifies the link. It does not change with the source.</summary>
     public ulong Id { get; init; }
 
-    public IReadOnlyList<string> SourceUrls { get; init; } = [];
-
-    /// <summary>The version that the source was sent with. It is empty for a link from the CLI.</summary>
-    public string SourceVersion { get; init; } = "";
-
     public LinkGoal Goal { get; init; }
 
     /// <summary>Identifies the latest request for a switchover. It is 0 if there has been none.</summary>
@@ -60,8 +59,10 @@ public sealed record LinkState(LinkPhase Phase)
     /// <summary>Whether the source may have been fenced for a switchover.</summary>
     public bool IsFencing { get; init; }
 
-    /// <summary>Whether the cluster became the primary through this link.</summary>
-    public bool WasPromoted { get; init; }
+    /// <summary>Whether a requested rejoin discards the data first, or <c>null</c> if none is pending.</summary>
+    public bool? RejoinsInPlace { get; init; }
+
+    public long? VerifiedRevision { get; init; }
 
     /// <summary>The last replicated revision of the source.</summary>
     public long Revision { get; init; }
@@ -71,7 +72,6 @@ public sealed record LinkState(LinkPhase Phase)
     /// <summary>The source's revision at the last contact, or 0 if there has been no contact.</summary>
     public long SourceRevision { get; init; }
 
-    public StoreRole SourceRole { get; init; }
     public TimeSpan Lag { get; init; }
     public long CopiedBytes { get; init; }
 
@@ -111,4 +111,7 @@ public enum LinkProblemKind
     InsufficientQuota,
     AccessDenied,
     HashMismatch,
+    IncompatibleVersion,
+    InsufficientMemory,
+    InsufficientDisk,
 }

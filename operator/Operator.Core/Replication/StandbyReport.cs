@@ -6,8 +6,7 @@ namespace Operator.Core.Replication;
 /// <summary>Builds status.replication.</summary>
 public static class StandbyReport
 {
-    public const string Pending = "Pending",
-        SwitchingOver = "SwitchingOver";
+    public const string SwitchingOver = "SwitchingOver";
 
     /// <summary>The highest lag that an idle link reports.</summary>
     const int IdleLagSeconds = 2;
@@ -18,11 +17,9 @@ public static class StandbyReport
     internal static StandbyStatus? Build(ClusterView view)
     {
         var before = view.Status.Replication;
-        if (view.AwaitsLink)
-            return new StandbyStatus { Role = StandbyStatus.Standby, Stage = Pending };
         if (view.Replication is not { } state)
-            return before?.Stage == Pending ? null : before;
-        if (view.Spec.Replication is null && state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
+            return view.AwaitsData ? before ?? new StandbyStatus { Role = StandbyStatus.Waiting } : before;
+        if (state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
             return null;
         var current = Describe(state) with { ObservedAt = before?.ObservedAt, Message = before?.Message };
         if (before is null)
@@ -41,6 +38,7 @@ public static class StandbyReport
         {
             Revision = null,
             RevisionTime = null,
+            VerifiedRevision = null,
             LagSeconds = null,
             CopiedBytes = null,
             TotalBytes = null,
@@ -49,19 +47,22 @@ public static class StandbyReport
     static StandbyStatus Describe(ReplicationState state)
     {
         var link = state.Link;
-        var copy = link?.Phase == LinkPhase.Copying ? link : null;
+        var copy = link is { Phase: LinkPhase.Copying } or { TotalBytes: > 0 } ? link : null;
         var following = link?.Phase == LinkPhase.Following ? link : null;
         return new StandbyStatus
         {
             Role = $"{state.Role}",
             Epoch = state.Epoch,
             Stage = following is { Goal: LinkGoal.SwitchOver } ? SwitchingOver : link?.Phase.ToString(),
-            Revision = copy is null && (state.Role != StoreRole.Primary || state.HasDiverged) ? state.Revision : null,
+            Revision = link?.Phase != LinkPhase.Copying && state.Role != StoreRole.Primary ? state.Revision : null,
+            VerifiedRevision = link?.VerifiedRevision,
+            Promotable = state.Role == StoreRole.Primary ? null : state.Obstacle is null,
+            PrimarySite = state.PrimarySite,
             RevisionTime = following?.RevisionTime,
             LagSeconds = (long?)following?.Lag.TotalSeconds,
             CopiedBytes = copy?.CopiedBytes,
             TotalBytes = copy?.TotalBytes,
-            Problem = (state.HasDiverged ? LinkProblemKind.Diverged : link?.Problem?.Kind)?.ToString(),
+            Problem = link?.Problem?.Kind.ToString(),
             DivergedAfter = state.DivergedAfter,
             LastFailover = state.Promotions.LastOrDefault(promotion => promotion.IsFailover) is { } failover
                 ? new FailoverStatus

@@ -2,7 +2,6 @@ using System.Globalization;
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
-using Operator.Core.Replication;
 
 namespace Operator.Core.Restore;
 
@@ -57,8 +56,8 @@ static class RestorePlan
                 + $" spec.bootstrap.restore";
         if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.InPlaceRestore is null))
             return $"StoreCluster {spec.Cluster} has not bootstrapped yet";
-        if (!cluster.IsPrimary)
-            return $"StoreCluster {spec.Cluster} is not the primary, and a restore would make it a second one;"
+        if (cluster.Status.Replication?.Role is StandbyStatus.Standby or StandbyStatus.Fenced)
+            return $"StoreCluster {spec.Cluster} is not the primary, and a restore would make it diverge;"
                 + " promote it first, or restore the primary";
         if (context.OtherRestore is { } other)
             return OtherRestoreMessage(spec, other);

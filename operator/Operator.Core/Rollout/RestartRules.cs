@@ -4,6 +4,7 @@ using Operator.Core.Auth;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Network;
+using Operator.Core.Replication;
 using Operator.Core.Tls;
 using Operator.Core.Workload;
 
@@ -104,7 +105,7 @@ static class RestartRules
             return MemberService.AwaitAddress(next.Name);
         if (CertificateRules.CheckSecrets(diagnosis, next) is { } problem)
             return new Decision.Decline(problem.Reason, problem.Message);
-        if (AuthRules.CheckStartable(diagnosis.View) is { } unstartable)
+        if ((AuthRules.CheckStartable(diagnosis.View) ?? LinkRules.CheckStartable(diagnosis.View)) is { } unstartable)
             return unstartable;
         if (diagnosis.Voters.Count() > 1 && !IsSafeToRestart(diagnosis, next))
             return new Decision.Decline(

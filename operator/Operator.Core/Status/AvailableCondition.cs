@@ -18,8 +18,7 @@ static class AvailableCondition
         if (
             diagnosis.View.Auth?.Enabled == false
             // A new standby gets its users with the copy, which status.replication reports.
-            && diagnosis.View
-                is { AwaitsLink: false, Replication: null or { Link: null or { Phase: not LinkPhase.Copying } } }
+            && !diagnosis.View.AwaitsData
             && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec))
             && AuthReadyCondition.Evaluate(diagnosis) is { } auth
         )

@@ -92,7 +92,8 @@ public static class StatusReport
             var reason when reason.IsAnyOf(Reason.Deleting, Reason.RolledBack) => $"{reason}",
             _ when diagnosis.View.Spec.Paused => "Paused",
             var reason when reason.IsAnyOf(Reason.QuorumLost, Reason.NoQuorum) => "Unavailable",
-            _ when diagnosis.View.Replication?.Role == StoreRole.Fenced => "Fenced",
+            _ when diagnosis.View.Replication?.Role is (StoreRole.Fenced or StoreRole.Waiting) and var role =>
+                $"{role}",
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
             var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => $"{reason}",
             var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.Restoring, Reason.Updating) => $"{reason}",

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Store.Node.Loop;
 using Store.Rpc.Http;
+using Store.Rpc.Pipeline;
 using Store.State;
 
 namespace Store.Api.Health;
@@ -10,18 +11,13 @@ namespace Store.Api.Health;
 /// </summary>
 public static class PrimaryEndpoint
 {
-    public static async Task ServeAsync(HttpContext http, INode node, bool hasStandbyFlag)
+    public static async Task ServeAsync(HttpContext http, INode node, MemberRole member)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
-        var role = node.View.KeyspaceStateOf(tenant: 0, hasStandbyFlag).Writes switch
-        {
-            StoreError.None => "primary",
-            StoreError.ClusterFenced => "fenced",
-            _ => "standby",
-        };
+        var role = member.In(node.View).ToString().ToLowerInvariant();
         var isServing =
-            role == "primary" && node.ExpectsLeader && !node.IsLearner && node.StateError == State.StoreError.None;
+            role == "primary" && node.ExpectsLeader && !node.IsLearner && node.StateError == StoreError.None;
         await PlainResponse.WriteAsync(
             http,
             isServing ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,

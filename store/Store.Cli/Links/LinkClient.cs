@@ -65,8 +65,8 @@ sealed class LinkClient(Invocation run, string tenant)
         }
     }
 
-    public Task<ReplicationStatus> PromoteAsync(bool force) =>
-        CallAsync((links, options) => links.PromoteAsync(new() { Tenant = tenant, Force = force }, options));
+    public Task<ReplicationStatus> PromoteAsync(PromoteRequest request) =>
+        CallAsync((links, options) => links.PromoteAsync(new(request) { Tenant = tenant }, options));
 
     public Task<ReplicationStatus> CancelAsync(bool remove, bool force)
     {
@@ -79,8 +79,11 @@ sealed class LinkClient(Invocation run, string tenant)
         return CallAsync((links, options) => links.CancelAsync(request, options));
     }
 
-    public Task<ReplicationStatus> RejoinAsync(long revision) =>
-        CallAsync((links, options) => links.RejoinAsync(new() { Revision = revision }, options));
+    public Task<ReplicationStatus> RejoinAsync(RejoinRequest request) =>
+        CallAsync((links, options) => links.RejoinAsync(request, options));
+
+    public Task<ReplicationStatus> EraseHistoryAsync() =>
+        CallAsync((links, options) => links.EraseHistoryAsync(new(), options));
 
     public IAsyncEnumerable<LostWritesResponse> LostWritesAsync() =>
         run.Connection.Member.StreamAsync(

@@ -20,10 +20,9 @@ static class LinkFormat
         ControlCharacters.Escape(
             source switch
             {
-                null => "unknown to this member",
+                null => "",
                 { IsEtcd: true } => $"etcd at {string.Join(',', source.Urls)}",
-                { Tenant.Length: > 0 } => $"tenant {source.Tenant} at {string.Join(',', source.Urls)}",
-                _ => string.Join(',', source.Urls),
+                _ => $"tenant {source.Tenant} at {string.Join(',', source.Urls)}",
             }
         );
 
@@ -44,10 +43,13 @@ static class LinkFormat
         return
         [
             ["Source:", Source(link.Link.Source)],
-            ["Source role:", progress is { SourceRevision: > 0, Problem: null } ? $"{progress.SourceRole}" : ""],
             ["Link:", Activity(link)],
             ["Replicated:", isFollowing ? $"revision {progress.Revision} ({Time(progress.RevisionTimeMs)})" : ""],
             ["Lag:", isFollowing ? Lag(link) : ""],
+            [
+                "Verified:",
+                link.Link.Verification is { } verified ? $"revision {verified.Revision} ({Time(verified.TimeMs)})" : "",
+            ],
             ["Problem:", Problem(progress.Problem)],
             ["Failed switchover:", Problem(link.Link.SwitchoverFailure)],
         ];
@@ -61,6 +63,10 @@ static class LinkFormat
             { Intent: LinkIntent.SwitchOver, Stage: LinkStage.Copying } => $"{Copying(link)}, then switching over",
             { Intent: LinkIntent.SwitchOver, IsFencing: true } => "switching over (the source may be fenced)",
             { Intent: LinkIntent.SwitchOver } => "switching over",
+            { Stage: LinkStage.Copying, Copy: { IsStaged: true } copy } =>
+                $"loading a complete copy ({100L * copy.InstalledBatches / copy.StoredBatches}%)",
+            { Copy.IsStaged: true } => $"{Copying(link)} next to the current data",
+            { Stage: LinkStage.Copying, Site.Length: > 0, Copy: null } => "waiting for a primary",
             { Stage: LinkStage.Copying } => Copying(link),
             { Stage: LinkStage.Following } => link.Progress.Problem is null ? "following" : "blocked",
             _ => "monitoring",

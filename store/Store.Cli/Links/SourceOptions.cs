@@ -9,20 +9,18 @@ namespace Store.Cli.Links;
 static class SourceOptions
 {
     /// <summary>
-    /// Only these files are sent, because they are stored on every member. The directory may also hold secrets that the
+    /// Only these files are sent, and most are stored on every member. The directory may also hold secrets that the
     /// link does not need, such as a CA's key.
     /// </summary>
-    static readonly string[] CredentialFiles = (
-        "ca.crt tls.crt tls.key username password access-key-id secret-access-key session-token connection-string"
-        + " account-name account-key sas-token encryption.key"
-    ).Split(' ');
+    static readonly string[] CredentialFiles = ["ca.crt", "tls.crt", "tls.key", "username", "password"];
 
     public static readonly Option<string> Credentials = new("--credentials-dir")
     {
         HelpName = "DIR",
         Description =
-            "Directory with the credentials for the source, in files such as ca.crt, tls.crt, tls.key, username"
-            + " (default: root) and password. They are stored in the cluster.",
+            "Directory with the credentials for the source, in the files ca.crt, tls.crt, tls.key, username"
+            + " (default: root) and password. The password is used once, and the other files are stored in the"
+            + " cluster.",
     };
 
     /// <param name="urls">The source's URLs, separated by commas.</param>

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Store.Cli.Links;
 
 namespace Store.Cli.Standby;
 
@@ -7,10 +6,10 @@ namespace Store.Cli.Standby;
 static class DetachCommand
 {
     const string Description = """
-        Remove a primary's link to the other cluster, together with the stored credentials.
+        Turn a primary into a cluster without sites, and release the history that it retains for them.
 
-        Use it when the other cluster has been retired. Afterward, this cluster no longer fences a former primary that
-        returns. A standby must be promoted before it can be detached.
+        Use it when the other sites have been retired, after you have restarted every member without --sites. A standby
+        must be promoted before it can be detached.
         """;
 
     public static Command Create() => new Command("detach", Description).WithStandbyAction(RunAsync);
@@ -18,11 +17,8 @@ static class DetachCommand
     static async Task<int> RunAsync(StandbyInvocation run)
     {
         var status = await run.Link.StatusAsync();
-        return status.Cluster is { } link
-            ? run.Report(
-                await run.Link.CancelAsync(remove: true, force: false),
-                $"Removed the link to {LinkFormat.Source(link.Link.Source)}."
-            )
-            : run.Report(status, "This cluster has no link to another cluster.");
+        return status.Cluster is not null
+            ? run.Report(await run.Link.CancelAsync(remove: true, force: false), "This cluster no longer has sites.")
+            : run.Report(status, "This cluster has no sites.");
     }
 }

@@ -10,7 +10,7 @@ namespace Store.Cli.Standby;
 static class PromoteCommand
 {
     const string Description = """
-        Make this standby the primary.
+        Make this cluster the primary.
 
         A switchover fences the primary, replicates its last writes and compares hashes, so nothing is lost. It
         continues if the command is interrupted. If the primary is unreachable, the command fails unless --force is set.
@@ -23,21 +23,45 @@ static class PromoteCommand
         Description = "Fail over if a switchover is not possible. Prompts for confirmation.",
     };
 
+    static readonly Option<bool> DryRun = new("--dry-run")
+    {
+        Description = "Run the checks and print what would happen. The exit code is 1 if the promotion would fail.",
+    };
+
+    static readonly Option<string> Ignore = new("--ignore")
+    {
+        HelpName = "REASONS",
+        Description = "Comma-separated obstacles despite which --force fails over, such as PrimaryResponds.",
+    };
+
     public static Command Create() =>
-        new Command("promote", Description).WithStandbyAction(RunAsync, Force, Vocabulary.Yes, LinkClient.Timeout);
+        new Command("promote", Description).WithStandbyAction(
+            RunAsync,
+            Force,
+            Ignore,
+            DryRun,
+            Vocabulary.Yes,
+            LinkClient.Timeout
+        );
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
-        var status = await run.Link.StatusAsync();
+        var request = new PromoteRequest { Force = run.Has(Force), Ignore = { ReadIgnored(run) } };
+        var prompts = request.Force && !run.Has(Vocabulary.Yes);
+        var status = await (
+            prompts || run.Has(DryRun) ? run.Link.PromoteAsync(new(request) { DryRun = true }) : run.Link.StatusAsync()
+        );
         if (status.Role == ClusterRole.Primary)
             return run.Report(status, ["This cluster is already the primary.", .. Outcome(status.Epochs)]);
-        if (run.Has(Force) && !run.Confirm("A failover loses the writes that were not replicated. Continue?"))
-        {
-            await run.Out.WriteLineAsync("Nothing was changed.");
-            return 1;
-        }
+        foreach (var warning in status.Readiness?.Warnings ?? [])
+            await run.Error.WriteLineAsync($"warning: {LinkFormat.Problem(warning)}");
+        var plan = ControlCharacters.Escape(status.Plan);
+        if (run.Has(DryRun))
+            return run.Report(status, plan, "Nothing was changed.");
+        if (prompts && !run.Confirm($"{plan} Continue?"))
+            return run.Decline();
         status = await run.Link.WaitAsync(
-            await run.Link.PromoteAsync(run.Has(Force)),
+            await run.Link.PromoteAsync(request),
             link => link.Link.Intent != LinkIntent.SwitchOver,
             "the switchover continues; stop it with 'store standby cancel', or add --force if the primary is lost"
         );
@@ -50,18 +74,26 @@ static class PromoteCommand
             );
     }
 
+    static IEnumerable<ProblemReason> ReadIgnored(StandbyInvocation run) =>
+        from name in run.Parsed.GetValue(Ignore)?.Split(',') ?? []
+        select Enum.TryParse<ProblemReason>(name, ignoreCase: true, out var reason) && run.Has(Force)
+            ? reason
+            : throw new ConfigurationException(
+                "--ignore requires --force, and the reasons that 'promote --force --dry-run' reports"
+            );
+
     /// <summary>Describes the latest promotion, so that a repeated command reports the same as the first.</summary>
     static string[] Outcome(IList<Epoch> epochs) =>
         epochs switch
         {
-            [.., { Forced: true } epoch] =>
+            [.., { Cause: EpochCause.Failover } epoch] =>
             [
                 $"Failed over at {LinkFormat.Time(epoch.PromotedTimeMs)}. The last replicated revision is"
                     + $" {epoch.StartRevision} ({LinkFormat.Time(epoch.StartRevisionTimeMs)}).",
                 "The former primary may accept writes until it is isolated or learns of the failover.",
                 "To list the writes that were lost, run 'store standby lost-writes' on the former primary.",
             ],
-            [.., { Number: > 0 } epoch] =>
+            [.., { Cause: EpochCause.Switchover, Rank.Switchovers: > 0 } epoch] =>
             [
                 $"Switched over at {LinkFormat.Time(epoch.PromotedTimeMs)}, after revision {epoch.StartRevision}. No"
                     + $" writes were lost.",

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Grpc.Core;
 using Store.Cli.Links;
 using Store.Cli.Options;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Replication;
 
@@ -10,60 +12,83 @@ namespace Store.Cli.Standby;
 static class RejoinCommand
 {
     const string Description = """
-        Discard this cluster's data, and copy the primary to become its standby.
+        Replace this cluster's data with a copy of the primary, and become its standby.
 
         Run it on the former primary after a failover, once you have saved the output of 'store standby lost-writes'.
         The command prints what is discarded, prompts for confirmation, and waits for the copy. The copy continues if
-        the command is interrupted. Until it is complete, this cluster serves no keys and cannot be promoted.
+        the command is interrupted. The old data stays until the copy is complete.
         """;
 
+    static readonly Option<bool> InPlace = new("--in-place")
+    {
+        Description = "Discard the data first, to save disk space. The cluster cannot be promoted until the copy ends.",
+    };
+
+    static readonly Option<bool> AllowUnrelated = new("--allow-unrelated")
+    {
+        Description = "Copy a primary that has no history in common with this cluster.",
+    };
+
     public static Command Create() =>
-        new Command("rejoin", Description).WithStandbyAction(RunAsync, Vocabulary.Yes, LinkClient.Timeout);
+        new Command("rejoin", Description).WithStandbyAction(
+            RunAsync,
+            InPlace,
+            AllowUnrelated,
+            Vocabulary.Yes,
+            LinkClient.Timeout
+        );
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
         if (run.IsJson && !run.Has(Vocabulary.Yes))
             throw new ConfigurationException("-o json requires --yes");
+        var request = new RejoinRequest { InPlace = run.Has(InPlace), AllowUnrelated = run.Has(AllowUnrelated) };
         var status = await run.Link.StatusAsync();
-        if (status is { Role: ClusterRole.Primary, DivergedAfter: 0 })
-            throw new ConfigurationException(
-                "this cluster is the primary, so its data is not discarded; if another cluster has been promoted, run"
-                    + " 'store standby follow' with its URLs first"
-            );
         // A repeated command only waits for the copy that is already running.
-        if (StandbyInvocation.RequireLink(status).Link.Stage != LinkStage.Copying || IsBlocked(status))
+        if (status.Cluster?.Link.Copy is null || request.InPlace)
         {
+            status = await run.Link.RejoinAsync(new(request) { DryRun = true });
             if (!await ConfirmAsync(run, status))
-            {
-                await run.Out.WriteLineAsync("Nothing was discarded.");
-                return 1;
-            }
-            status = await run.Link.RejoinAsync(status.Header.Revision);
+                return run.Decline();
+            status = await run.Link.RejoinAsync(new(request) { Revision = status.Header.Revision });
         }
-        status = await run.Link.WaitAsync(
-            status,
-            link => link.Link.Stage != LinkStage.Copying,
-            "the copy continues; run the command again to wait for it"
-        );
-        var source = LinkFormat.Source(StandbyInvocation.RequireLink(status).Link.Source);
-        return run.Report(status, $"This cluster is a standby of {source}.");
+        return await WaitAsync(run, status);
     }
 
-    static bool IsBlocked(ReplicationStatus status) => status.Cluster.Progress.Problem is not null;
+    static async Task<int> WaitAsync(StandbyInvocation run, ReplicationStatus status)
+    {
+        try
+        {
+            status = await run.Link.WaitAsync(
+                status,
+                link => link.Link is { Stage: not LinkStage.Copying, Copy: null, Consent: null },
+                "the copy continues; run the command again to wait for it"
+            );
+        }
+        // The credentials were valid a request ago, so the copy has replaced the users.
+        catch (ClientException e)
+            when (e.Code is StatusCode.Unauthenticated or StatusCode.InvalidArgument or StatusCode.PermissionDenied)
+        {
+            return run.Report(
+                status,
+                "This cluster now has the primary's users. Check 'store standby status' with their credentials."
+            );
+        }
+        return status.Role == ClusterRole.Standby
+            ? run.Report(status, $"This cluster is a standby of site {ControlCharacters.Escape(status.Latest.Site)}.")
+            : throw new ConfigurationException(
+                "a promotion has interrupted the copy, and the data was kept; check the status"
+            );
+    }
 
     static async Task<bool> ConfirmAsync(StandbyInvocation run, ReplicationStatus status)
     {
         if (run.IsJson)
             return true;
-        await run.Out.WriteLineAsync(
-            $"This cluster's data at revision {status.Header.Revision} will be replaced with a copy of"
-                + $" {LinkFormat.Source(status.Cluster.Link.Source)}."
-        );
+        await run.Out.WriteLineAsync(ControlCharacters.Escape(status.Plan));
         if (status.DivergedAfter > 0)
             await run.Out.WriteLineAsync(await DescribeLostWritesAsync(run));
-        else if (IsBlocked(status))
-            await run.Out.WriteLineAsync($"Problem: {LinkFormat.Problem(status.Cluster.Progress.Problem)}");
-        return run.Confirm("Discard this cluster's data?");
+        return run.Confirm("Replace this cluster's data?");
     }
 
     static async Task<string> DescribeLostWritesAsync(StandbyInvocation run)

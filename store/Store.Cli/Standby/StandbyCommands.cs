@@ -10,7 +10,7 @@ namespace Store.Cli.Standby;
 public static class StandbyCommands
 {
     const string Description = """
-        Manage a standby cluster: follow a primary, switch over, fail over and fail back.
+        Manage a standby cluster: check its readiness, switch over, fail over and fail back.
 
         A standby replicates all keys, leases, users and tenants of its primary asynchronously. Each command acts on the
         cluster in --endpoints. With authentication enabled, the commands require the root role.
@@ -20,11 +20,11 @@ public static class StandbyCommands
         new("standby", Description)
         {
             StatusCommand.Create(),
-            FollowCommand.Create(),
             PromoteCommand.Create(),
             CancelCommand.Create(),
             LostWritesCommand.Create(),
             RejoinCommand.Create(),
+            EraseHistoryCommand.Create(),
             DetachCommand.Create(),
         };
 

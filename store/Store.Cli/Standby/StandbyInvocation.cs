@@ -2,8 +2,6 @@ using System.CommandLine;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Links;
-using Store.Protocol;
-using Store.Protocol.Replication;
 
 namespace Store.Cli.Standby;
 
@@ -12,10 +10,10 @@ sealed record StandbyInvocation(ParseResult Parsed, MemberConnection Connection)
 {
     public LinkClient Link => field ??= new(this, tenant: "");
 
-    /// <summary>Returns the cluster's link.</summary>
-    public static LinkStatus RequireLink(ReplicationStatus status) =>
-        status.Cluster
-        ?? throw new ConfigurationException(
-            "this cluster has no source; run 'store standby follow' with the client URLs of the other cluster"
-        );
+    /// <summary>Reports that the user has not confirmed, and returns the exit code.</summary>
+    public int Decline()
+    {
+        Out.WriteLine("Nothing was changed.");
+        return 1;
+    }
 }

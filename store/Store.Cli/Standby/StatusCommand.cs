@@ -12,7 +12,7 @@ static class StatusCommand
     public static Command Create() =>
         new Command(
             "status",
-            "Show the cluster's role, its source, the replication lag and any problem."
+            "Show the cluster's role, the replication lag, the readiness for promotion and any problem."
         ).WithStandbyAction(RunAsync);
 
     static async Task<int> RunAsync(StandbyInvocation run)
@@ -27,15 +27,19 @@ static class StatusCommand
 
     static string[][] Fields(ReplicationStatus status) =>
         [
-            ["Role:", $"{status.Role}{(status.IsSuperseded ? " (another cluster has been promoted)" : "")}"],
+            ["Role:", $"{status.Role}"],
+            ["Site:", ControlCharacters.Escape(status.Cluster?.Link.Site ?? "none")],
+            [
+                "Last primary:",
+                status.PrimaryUrls.Count > 0
+                    ? ControlCharacters.Escape($"{status.Latest.Site} ({string.Join(',', status.PrimaryUrls)})")
+                    : "",
+            ],
             ["Revision:", $"{status.Header.Revision}"],
             ["Epoch:", status.Epochs is [.., var epoch] ? Describe(epoch) : ""],
-            .. status.Cluster is { } link
-                ? LinkFormat.Fields(link)
-                :
-                [
-                    ["Source:", "none"],
-                ],
+            .. status.Cluster is { } link ? LinkFormat.Fields(link) : [],
+            .. status.Readiness is { } readiness ? Fields(readiness, status.Cluster!.Progress.Problem) : [],
+            .. status.Slots.Select(Describe),
             [
                 "Lost writes:",
                 status.DivergedAfter > 0
@@ -45,10 +49,22 @@ static class StatusCommand
             .. status.Tenants.Select(Describe),
         ];
 
+    static string[][] Fields(Readiness readiness, Problem? shown) =>
+        [
+            ["Promotable:", readiness.Obstacles.Count == 0 ? "yes" : "no"],
+            .. readiness
+                .Obstacles.Except([shown])
+                .Select(problem => new[] { "Obstacle:", LinkFormat.Problem(problem) }),
+            .. readiness.Warnings.Select(problem => new[] { "Warning:", LinkFormat.Problem(problem) }),
+        ];
+
+    static string[] Describe(Slot slot) =>
+        ["Retaining:", $"history after revision {slot.Revision} for site {ControlCharacters.Escape(slot.Site)}"];
+
     static string Describe(Epoch epoch) =>
-        epoch.Number == 0
+        epoch.Cause == EpochCause.Creation
             ? "0"
-            : $"{epoch.Number} ({(epoch.Forced ? "failover" : "switchover")} after revision {epoch.StartRevision}, at"
+            : $"{epoch.Number} ({epoch.Cause.ToString().ToLowerInvariant()} after revision {epoch.StartRevision}, at"
                 + $" {LinkFormat.Time(epoch.PromotedTimeMs)})";
 
     static string[] Describe(LinkStatus move) =>

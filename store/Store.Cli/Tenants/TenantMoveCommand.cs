@@ -47,7 +47,7 @@ sealed class TenantMoveCommand(TenantInvocation run)
     async Task<int> ContinueAsync(ReplicationStatus status)
     {
         if (run.Has(MoveOptions.Promote))
-            status = await links.PromoteAsync(force: false);
+            status = await links.PromoteAsync(new());
         var isSwitching = links.LinkIn(status)?.Link.Intent == LinkIntent.SwitchOver;
         status = await links.WaitAsync(
             status,

@@ -33,7 +33,7 @@ static class TenantUnfenceCommand
             await run.Out.WriteLineAsync("Nothing was changed.");
             return 1;
         }
-        await new LinkClient(run, run.Name).PromoteAsync(force: true);
+        await new LinkClient(run, run.Name).PromoteAsync(new() { Force = true });
         return run.Report(await run.GetAsync(), $"Tenant {name} is active again.");
     }
 }

@@ -218,11 +218,14 @@ public sealed record BootedStorage(
             if (boot.Repair is { } repair)
                 storage.Log.Persist([repair]);
             var start = boot.Start with { Config = state.Config };
-            if (options.ForceNewCluster && ForcedNewCluster.Entries(start, self) is { } forced)
+            if (
+                options.ForceNewCluster
+                && ForcedNewCluster.Entries(start, self, ForcedNewCluster.NewEpoch()) is { } forced
+            )
             {
                 storage.Log.Persist([forced]);
                 start = ForcedNewCluster.Append(start, forced);
-                BootstrapLog.ClusterForced(logger, self.ToString(), forced.Entries.Count);
+                BootstrapLog.ClusterForced(logger, self.ToString(), forced.Entries.Count - 1);
             }
             return Booted(start);
 

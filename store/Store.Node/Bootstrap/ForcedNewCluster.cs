@@ -1,4 +1,7 @@
+using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
 using Store.Raft;
 using Store.Raft.Hosting;
 using Store.Raft.Log;
@@ -23,8 +26,9 @@ public static class ForcedNewCluster
     /// <summary>
     /// Returns the entries to append to the log, or <c>null</c> if this member is already the only member.
     /// </summary>
+    /// <param name="epoch">The ID and the start time of the epoch that marks the possible loss of writes.</param>
     /// <exception cref="BootException">This member is not part of the stored membership.</exception>
-    public static PersistRequest? Entries(RaftStart start, NodeId self)
+    public static PersistRequest? Entries(RaftStart start, NodeId self, Epoch epoch)
     {
         var (voters, learners) = Members(start);
         if (!voters.Contains(self) && !learners.Contains(self))
@@ -41,8 +45,18 @@ public static class ForcedNewCluster
             return null;
 
         var last = start.Entries is [.., var entry] ? entry.Index : start.Snapshot.Index;
-        return InitialMembership.Committed(new(start.HardState.Term.Value + 1), after: last, changes);
+        var term = new Term(start.HardState.Term.Value + 1);
+        var recovery = new Entry(term, last.Next, EntryKind.Normal, new Command { Recovery = epoch }.ToByteArray());
+        var removals = InitialMembership.Committed(term, after: recovery.Index, changes);
+        return removals with { Entries = [recovery, .. removals.Entries] };
     }
+
+    internal static Epoch NewEpoch() =>
+        new()
+        {
+            Id = (ulong)Random.Shared.NextInt64(1, long.MaxValue),
+            PromotedTimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
+        };
 
     public static RaftStart Append(RaftStart start, PersistRequest forced) =>
         start with

@@ -65,6 +65,9 @@ public record NodeOptions
 
     /// <summary>The limit for retained history and tenants' history, or zero for a quarter of the quota.</summary>
     public long HistoryRetentionBytes { get; init; }
+
+    /// <summary>The limit for the additional history that standbys need, or 0 to use the quota.</summary>
+    public long StandbyRetentionBytes { get; init; }
     public IntegrityOptions Integrity { get; init; } = new();
     public bool UnsafeNoSync { get; init; }
 

@@ -42,6 +42,15 @@ sealed class HistoryTrimmer(
     /// <summary>The state that last needed no trim. Keeping its view would keep a replaced state in memory.</summary>
     (LogIndex Applied, bool IsCompacting)? relieved;
 
+    /// <summary>
+    /// If the link is faster than the writes, less is written during a copy than it contains. A limit of one quota
+    /// therefore lets every such copy converge.
+    /// </summary>
+    long StandbyBytes =>
+        options.StandbyRetentionBytes > 0 ? options.StandbyRetentionBytes
+        : options.QuotaBytes > 0 ? options.QuotaBytes
+        : long.MaxValue;
+
     public Task RunAsync(CancellationToken stopping) =>
         PollingThread.RunAsync("history trimmer", () => Poll(stopping), stopping);
 
@@ -76,7 +85,10 @@ sealed class HistoryTrimmer(
             MaxBytes(view),
             options.Memory.State,
             options.AutoCompactionMode != AutoCompactionMode.Off
-        );
+        )
+        {
+            StandbyBytes = Math.Min(StandbyBytes, freeDiskBytes() / 2),
+        };
         var trim = policy.TrimUnderPressure(view, () => RevisionAt(view, RecentAge));
         relieved =
             trim is null
@@ -84,6 +96,8 @@ sealed class HistoryTrimmer(
             && StatePressure.CanRetainHistory(view, policy.MaxResidentBytes)
                 ? (view.Applied, view.IsCompacting)
                 : null;
+        foreach (var slot in view.Replication.Record.Slots.Where(slot => slot.Revision < trim?.ReleaseSlotsBelow))
+            MaintenanceLog.ReleasingSlot(logger, slot.Site, slot.Revision, policy.StandbyBytes);
         if (trim is not null && (warnedAt is not { } last || time.GetElapsedTime(last) >= WarningInterval))
         {
             warnedAt = time.GetTimestamp();

@@ -41,4 +41,11 @@ static partial class MaintenanceLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "failed auto {mode} compaction")]
     public static partial void CompactionFailed(ILogger logger, string mode, long revision, string error);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "removing history that a standby needs, so it must copy this cluster again; increase"
+            + " --standby-retention-bytes, the disk size or the memory limit"
+    )]
+    public static partial void ReleasingSlot(ILogger logger, string site, long revision, long limitBytes);
 }

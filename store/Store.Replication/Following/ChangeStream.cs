@@ -28,6 +28,7 @@ sealed class ChangeStream(
     const int SmallPullBytes = 128 << 10,
         SteadyPulls = 10;
 
+    static readonly TimeSpan PullInterval = TimeSpan.FromMilliseconds(50);
     static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(200);
 
     readonly SourceIdentity identity = Lineage.IdentityOf(info);
@@ -35,29 +36,38 @@ sealed class ChangeStream(
     long metadataDueMs = long.MinValue;
     long syncedMs;
 
-    public async Task CopyAsync()
+    /// <param name="isStaged">Whether the target keeps its data until the copy is complete.</param>
+    public async Task CopyAsync(bool isStaged)
     {
-        var progress = new LinkProgress
+        var startedMs = target.Now.WallMs;
+        var progress = new LinkProgress(isStaged ? writer.Current.Progress : new())
         {
             SourceRevision = info.Revision,
             SourceRole = info.Role,
+            SourceSite = info.Site,
+            CopiedBytes = 0,
             TotalBytes = info.Bytes,
-            SyncedTimeMs = target.Now.WallMs,
+            Problem = null,
         };
         // The old data is discarded only after the source has sent the first batch of the new data.
-        await using var batches = source.CopyAsync(identity, canceled).GetAsyncEnumerator(canceled);
         var hasBegun = false;
-        while (await batches.MoveNextAsync())
+        await foreach (var batch in source.CopyAsync(identity, canceled))
         {
             if (!hasBegun)
             {
-                await writer.StepAsync(new() { BeginCopy = info, Progress = progress });
+                var copy = new ClusterCopy { Source = info, IsStaged = isStaged };
+                await writer.StepAsync(new() { BeginCopy = copy, Progress = progress });
                 await writer.PurgeAsync();
                 hasBegun = true;
             }
-            progress = new(progress) { CopiedBytes = progress.CopiedBytes + batches.Current.Changes.Length };
-            await writer.WriteAsync(batches.Current, progress);
-            if (batches.Current.Revision != 0)
+            var isLast = batch.Revision != 0;
+            progress = new(progress)
+            {
+                CopiedBytes = progress.CopiedBytes + batch.Changes.Length,
+                SyncedTimeMs = isLast ? startedMs : progress.SyncedTimeMs,
+            };
+            await writer.WriteAsync(batch, progress);
+            if (isLast)
                 return;
         }
         throw new ReplicationException(ProblemReason.SourceUnreachable, "the copy ended before it was complete");
@@ -67,7 +77,7 @@ sealed class ChangeStream(
     /// Follows the source until a switchover has ended or a cancellation is requested. Returns <c>false</c> if the
     /// source must be copied again.
     /// </summary>
-    public async Task<bool> FollowAsync()
+    public async Task<bool> FollowAsync(Func<Task>? afterPull = null)
     {
         request.AfterRevision = writer.Current.Progress.Revision;
         syncedMs = writer.Current.Progress.SyncedTimeMs;
@@ -75,8 +85,10 @@ sealed class ChangeStream(
         {
             if (await PullAsync(isExact: false) is not { } pulled)
                 return false;
+            if (afterPull is not null)
+                await afterPull();
             if (IsCurrent(pulled))
-                await target.DelayAsync(PauseAfter(pulled), canceled);
+                await target.DelayAsync(pulled.Batch.Changes.IsEmpty ? IdleInterval : PullInterval, canceled);
         }
         return writer.Current.Link is not { Intent: LinkIntent.SwitchOver } link || await SwitchOverAsync(link);
     }
@@ -88,8 +100,7 @@ sealed class ChangeStream(
         {
             if (!await CatchUpAsync())
                 return false;
-            var problem = LinkPlanner.CheckPromotion(target.View, target.QuotaBytes) ?? await CompareAsync(verified);
-            if (problem is not null)
+            if ((FindObstacle(link) ?? await CompareAsync(verified)) is { } problem)
                 return await FailAsync(link, problem);
             verified = (request.AfterRevision, target.View.Revision.Value);
             if (!await CatchUpAsync(untilSteady: true))
@@ -103,24 +114,23 @@ sealed class ChangeStream(
             return false;
         if (await CompareAsync(verified) is { } mismatch)
             return await FailAsync(link, mismatch);
-        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.Now.WallMs };
         await writer.StepAsync(
             new()
             {
-                Promote = new() { Attempt = link.Attempt, Epoch = epoch },
+                Promote = new() { Attempt = link.Attempt, Epoch = target.NewEpoch() },
             }
         );
         return true;
     }
 
+    Problem? FindObstacle(Link link) =>
+        link.Site.Length > 0
+            ? PromotionChecks.Obstacles(target.View, target.Capacity).FirstOrDefault()
+            : target.Capacity.CheckQuota(target.View.LiveBytes);
+
     async Task<bool> FailAsync(Link link, Problem problem)
     {
-        await writer.StepAsync(
-            new()
-            {
-                Fail = new() { Attempt = link.Attempt, Problem = problem },
-            }
-        );
+        await writer.FailAsync(link, problem);
         return true;
     }
 
@@ -151,15 +161,7 @@ sealed class ChangeStream(
             target.DigestAsync(writer.Tenant, after.Target, canceled),
             source.DigestAsync(digest, canceled)
         );
-        var own = digests[0];
-        var theirs = digests[1];
-        return own.Equals(theirs)
-            ? null
-            : LinkPlanner.ProblemOf(
-                ProblemReason.HashMismatch,
-                $"the copy differs from the source at revision {digest.Revision}: {own.Keys} keys with hash"
-                    + $" {own.Hash:x16} instead of {theirs.Keys} with {theirs.Hash:x16}; copy the source again"
-            );
+        return Problems.Compare(digests[0], digests[1], digest.Revision);
     }
 
     /// <param name="isExact">Whether leases and compaction points must be replicated too.</param>
@@ -188,22 +190,18 @@ sealed class ChangeStream(
             SourceRevision = pulled.SourceRevision,
             SourceRole = pulled.SourceRole,
             SyncedTimeMs = syncedMs,
+            SourceSite = info.Site,
+            SourceQuotaBytes = info.QuotaBytes,
             Problem =
                 pulled.SourceRole == ClusterRole.Fenced && !writer.Current.Link.IsFencing
-                    ? LinkPlanner.ProblemOf(
-                        ProblemReason.SourceNotReady,
-                        "the source is fenced; if another cluster has been promoted, follow that cluster instead"
-                    )
+                    ? Problems.Of(ProblemReason.SourceNotReady, "the source is fenced; check its status")
                     : null,
         };
-
-    TimeSpan PauseAfter(PullResponse pulled) =>
-        pulled.Batch.Changes.IsEmpty && source.PollInterval < IdleInterval ? IdleInterval : source.PollInterval;
 
     static bool IsCurrent(PullResponse pulled) => pulled.Batch.Revision >= pulled.SourceRevision;
 
     static Problem FenceRejected() =>
-        LinkPlanner.ProblemOf(
+        Problems.Of(
             ProblemReason.SourceNotReady,
             "the source could not be fenced: it is not the primary, it is switching over to another target, or the"
                 + " tenant is being restored"

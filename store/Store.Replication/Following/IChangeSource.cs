@@ -3,20 +3,14 @@ using Store.Protocol.Replication;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// What a <see cref="LinkWorker"/> copies: a cluster, one of its tenants, a backup location or etcd. The methods
+/// What a <see cref="LinkWorker"/> copies: a site, a tenant of another cluster, or etcd. The methods
 /// correspond to those of <c>ReplicationSource</c> in replication.proto, and throw <see cref="ReplicationException"/>.
 /// They must not wait indefinitely for an unreachable source.
 /// </summary>
 public interface IChangeSource : IDisposable
 {
-    /// <summary>Whether a switchover is possible. Otherwise, the target can only fail over.</summary>
-    bool CanFence => true;
-
-    /// <summary>The pause between two pulls that reach the source's current state.</summary>
-    TimeSpan PollInterval => TimeSpan.FromMilliseconds(50);
-
-    /// <summary>Describes the source. The result has at least one epoch.</summary>
-    Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken);
+    /// <summary>Describes the source. Only an empty site has no epochs.</summary>
+    Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken);
 
     /// <summary>Streams the content. The last batch, and no other, has its revision set.</summary>
     IAsyncEnumerable<ChangeBatch> CopyAsync(SourceIdentity identity, CancellationToken cancellationToken);

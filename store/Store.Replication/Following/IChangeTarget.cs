@@ -2,6 +2,7 @@ using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State;
 using Store.State.Keyspaces;
+using Store.State.Links;
 using Store.State.Views;
 
 namespace Store.Replication.Following;
@@ -17,8 +18,7 @@ public interface IChangeTarget
     /// </summary>
     StateView View { get; }
 
-    /// <summary>The cluster's quota, or 0 for none.</summary>
-    long QuotaBytes { get; }
+    Capacity Capacity { get; }
 
     /// <summary>The maximum size of the batch in one command.</summary>
     int MaxBatchBytes { get; }
@@ -34,6 +34,9 @@ public interface IChangeTarget
 
     /// <summary>Returns a random number other than 0.</summary>
     ulong NewId();
+
+    /// <summary>Returns an epoch with a random ID that starts now.</summary>
+    Epoch NewEpoch() => new() { Id = NewId(), PromotedTimeMs = Now.WallMs };
 
     /// <summary>Completes when <see cref="View"/> has every command that was committed before the call.</summary>
     Task<StoreError> ReadIndexAsync(CancellationToken cancellationToken);

@@ -8,8 +8,8 @@ using Store.Telemetry.Throttling;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// Copies a source, follows its changes and switches over. This is the only implementation: standbys, tenant moves and
-/// migrations from etcd differ only in their source and target. See docs/design/replication.md.
+/// Copies a source, follows its changes and switches over. Sites, tenant moves and migrations from etcd differ
+/// only in how they choose and check their source. See docs/design/replication.md.
 /// </summary>
 /// <remarks>
 /// The work runs in sessions. Each starts from the link in the replicated state, so recovering from an error, a crash
@@ -17,7 +17,7 @@ namespace Store.Replication.Following;
 /// can run it deterministically.
 /// </remarks>
 /// <param name="tenant">The ID of the tenant whose link is served, or 0 for the whole cluster.</param>
-public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint tenant)
+public abstract class LinkWorker(IChangeTarget target, uint tenant)
 {
     /// <summary>
     /// Jitter would make the simulator's runs irreproducible, and each link has only one link worker.
@@ -30,13 +30,7 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
 
     int failures;
 
-    /// <summary>Runs until the link has been removed or the token is canceled.</summary>
-    /// <exception cref="OperationCanceledException">The token was canceled.</exception>
-    public async Task RunAsync(CancellationToken canceled)
-    {
-        while (target.View.Replication.Links.ContainsKey(tenant))
-            await RunOnceAsync(canceled);
-    }
+    protected IChangeTarget Target => target;
 
     /// <summary>Runs one session, reports its failure, and waits until the next session is due.</summary>
     public async Task RunOnceAsync(CancellationToken canceled)
@@ -44,7 +38,7 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
         var started = target.Now.MonotonicMs;
         try
         {
-            if (await RunSessionAsync(canceled) is { Action: LinkAction.Wait or LinkAction.Supersede })
+            if (await RunSessionAsync(canceled) is { Action: LinkAction.Wait })
                 await target.DelayAsync(MonitorInterval, canceled);
             failures = 0;
         }
@@ -59,7 +53,7 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
 
     /// <summary>
     /// Runs until the link's state changes, for example when a copy or a switchover has completed. Returns what the
-    /// session did, or <c>null</c> if it ended a cancellation or found no link.
+    /// session did, or <c>null</c> if it had nothing to plan.
     /// </summary>
     /// <exception cref="ReplicationException">The session failed. Another one can be started.</exception>
     public async Task<LinkPlan?> RunSessionAsync(CancellationToken canceled)
@@ -96,70 +90,27 @@ public sealed class LinkWorker(IChangeSource source, IChangeTarget target, uint 
         }
     }
 
-    async Task<LinkPlan> ReplicateAsync(LinkState link, LinkWriter writer, CancellationToken canceled)
-    {
-        var (revision, checksum) = LatestChecksum();
-        var info = await source.DescribeAsync(revision, canceled);
-        var planner = new LinkPlanner(target.View, info, target.QuotaBytes);
-        var plan = planner.Plan(link, checksum);
-        var stream = new ChangeStream(source, target, writer, info, canceled);
-        if (plan.Action == LinkAction.Follow && !await stream.FollowAsync())
-            plan = planner.Copy(link);
-        await (
-            plan.Action switch
-            {
-                LinkAction.Copy => stream.CopyAsync(),
-                LinkAction.Adopt => writer.StepAsync(new() { Adopt = info }),
-                LinkAction.StepDown => writer.ProposeAsync(new() { Fence = new() { SupersededBy = { info.Epochs } } }),
-                LinkAction.Supersede => SupersedeAsync(canceled),
-                LinkAction.Wait => ReportContactAsync(writer, info, plan.Problem),
-                _ => Task.CompletedTask,
-            }
-        );
-        return plan;
-    }
+    private protected abstract Task<LinkPlan?> ReplicateAsync(
+        LinkState link,
+        LinkWriter writer,
+        CancellationToken canceled
+    );
 
-    (long Revision, uint? Checksum) LatestChecksum()
-    {
-        if (tenant != 0 || target.View.Replication.Role != ClusterRole.Standby)
-            return (0, null);
-        using var pinned = target.View.Pin();
-        var revision = pinned.View.CompleteRevision.Value;
-        return (revision, ChangeReader.ChecksumOf(pinned, revision));
-    }
+    /// <summary>Returns the source that a switchover may have fenced.</summary>
+    private protected abstract IChangeSource SourceOf(LinkState link);
 
-    async Task SupersedeAsync(CancellationToken canceled)
-    {
-        if (source.CanFence)
-            await source.FenceAsync(new() { SupersededBy = { Lineage.Of(target.View) } }, canceled);
-    }
-
-    /// <summary>
-    /// Records the source's role and any problem. A switchover that cannot start is canceled, so that it does not
-    /// happen unexpectedly much later.
-    /// </summary>
-    static async Task ReportContactAsync(LinkWriter writer, SourceInfo info, Problem? problem)
-    {
-        var link = writer.Current;
-        if (link.Link.Intent == LinkIntent.SwitchOver && problem is not null)
-            await writer.StepAsync(
-                new()
-                {
-                    Fail = new() { Attempt = link.Link.Attempt, Problem = problem },
-                }
-            );
-        // A new source revision alone is not recorded. Otherwise, a primary that monitors its standby would append to
-        // its log every second.
-        var contact = new LinkProgress(link.Progress) { SourceRole = info.Role, Problem = problem };
-        if (!contact.Equals(link.Progress) || contact.SourceRevision == 0)
-            await writer.ReportAsync(new(contact) { SourceRevision = info.Revision });
-    }
+    /// <summary>Cancels a switchover that cannot start, so that it does not happen unexpectedly much later.</summary>
+    private protected static Task FailSwitchoverAsync(LinkWriter writer, Problem? problem) =>
+        writer.Current.Link is { Intent: LinkIntent.SwitchOver } link && problem is not null
+            ? writer.FailAsync(link, problem)
+            : Task.CompletedTask;
 
     async Task EndCancellationAsync(LinkState link, LinkWriter writer, CancellationToken canceled)
     {
         var attempt = new Attempt { Link = link.Link.Id, Number = link.Link.Attempt };
         if (link.Link.IsFencing)
-            await source.UnfenceAsync(new() { Tenant = link.Link.Identity?.Tenant ?? 0, Attempt = attempt }, canceled);
+            await SourceOf(link)
+                .UnfenceAsync(new() { Tenant = link.Link.Identity?.Tenant ?? 0, Attempt = attempt }, canceled);
         if (link.Link is { Intent: LinkIntent.CancelMove, CreatedTenant: false })
             await writer.PurgeAsync();
         await writer.StepAsync(new() { EndCancellation = attempt.Number });

@@ -33,13 +33,8 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
         step.Tenant = opened.Tenant;
         step.Link = opened.Link.Id;
         step.Sequence = ++sequence;
-        await ProposeAsync(new() { Step = step });
-    }
-
-    public async Task ProposeAsync(ReplicationCommand command)
-    {
         canceled.ThrowIfCancellationRequested();
-        if (await target.ProposeAsync(command, canceled) is not StoreError.None and var error)
+        if (await target.ProposeAsync(new() { Step = step }, canceled) is not StoreError.None and var error)
             throw Rejected(error);
     }
 
@@ -62,6 +57,15 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
             await StepAsync(new() { Purge = PurgeBatchSize });
     }
 
+    /// <summary>Cancels the requested switchover.</summary>
+    public Task FailAsync(Link link, Problem problem) =>
+        StepAsync(
+            new()
+            {
+                Fail = new() { Attempt = link.Attempt, Problem = problem },
+            }
+        );
+
     /// <summary>Records the progress if it has changed.</summary>
     public Task ReportAsync(LinkProgress progress) =>
         progress.Equals(Current.Progress) ? Task.CompletedTask : StepAsync(new() { Progress = progress });
@@ -71,7 +75,8 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
         var message = $"the target rejected a replicated change: {StatusMapping.ToStatus(error).Detail}";
         return error switch
         {
-            StoreError.NoSpace or StoreError.StateMemoryFull => new(ProblemReason.InsufficientQuota, message),
+            StoreError.NoSpace => new(ProblemReason.InsufficientQuota, message),
+            StoreError.StateMemoryFull => new(ProblemReason.InsufficientMemory, message),
             StoreError.LinkChanged => ReplicationException.Outdated(message),
             _ => new(ProblemReason.Failed, message),
         };

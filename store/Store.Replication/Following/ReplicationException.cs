@@ -9,7 +9,7 @@ namespace Store.Replication.Following;
 public sealed class ReplicationException(ProblemReason reason, string message, Exception? inner = null)
     : Exception(message, inner)
 {
-    public Problem Problem { get; } = LinkPlanner.ProblemOf(reason, message);
+    public Problem Problem { get; } = Problems.Of(reason, message);
 
     public SourceFailure Failure { get; init; }
 

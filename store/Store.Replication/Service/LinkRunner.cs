@@ -35,8 +35,6 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
             var view = node.View;
             ReplicationLog.LogChanges(logger, logged, view);
             logged = view.Replication;
-            if (sources.Flags is not null && node.IsLeader && view.Replication.Cluster is null)
-                await target.ProposeAsync(new() { Create = new() { Id = target.NewId() } }, stopping);
             await SynchronizeAsync(node.IsLeader ? view.Replication : ReplicationView.Empty);
             await ((Task)changed.WaitAsync(CheckInterval, stopping)).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing
@@ -49,7 +47,7 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
     {
         var wanted = replication
             .Links.Values.Where(link => link.Tenant == 0 || replication.Role == ClusterRole.Primary)
-            .ToDictionary(link => link.Tenant, JobOf);
+            .ToDictionary(link => link.Tenant, link => JobOf(link, replication));
         foreach (
             var (tenant, (_, cancel, done)) in running
                 .Where(each => each.Value.Job != wanted.GetValueOrDefault(each.Key))
@@ -63,25 +61,25 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
         foreach (var (tenant, job) in wanted.Where(each => !running.ContainsKey(each.Key)))
         {
             var cancel = new CancellationTokenSource();
-            running[tenant] = (job, cancel, Task.Run(() => FollowAsync(tenant, job.Source, cancel.Token)));
+            running[tenant] = (job, cancel, Task.Run(() => FollowAsync(tenant, cancel.Token)));
         }
     }
 
-    Job JobOf(LinkState link) =>
+    static Job JobOf(LinkState link, ReplicationView replication) =>
         new(
             link.Link.Id,
-            sources.SourceOf(link.Tenant, link.Link),
+            link.Link.Source,
             link.IsCanceling ? (link.Link.Intent, link.Link.IsFencing) : null,
-            link.Link.Stage == LinkStage.Monitoring
+            replication.Latest?.Id
         );
 
-    async Task FollowAsync(uint tenant, Source? source, CancellationToken canceled)
+    async Task FollowAsync(uint tenant, CancellationToken canceled)
     {
         while (!canceled.IsCancellationRequested)
         {
             try
             {
-                await FollowOnceAsync(tenant, source, canceled);
+                await FollowOnceAsync(tenant, canceled);
             }
             catch (Exception failure)
             {
@@ -92,25 +90,33 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
         }
     }
 
-    async Task FollowOnceAsync(uint tenant, Source? source, CancellationToken canceled)
+    async Task FollowOnceAsync(uint tenant, CancellationToken canceled)
     {
-        OpenSource? open = null;
-        ReplicationException? unusable = null;
-        try
+        var view = node.View;
+        if (tenant == 0)
         {
-            open = sources.Open(source);
+            using var sites = sources.OpenSites();
+            await RunUntilDeniedAsync(new SiteWorker(sites, target), tenant, canceled);
         }
-        catch (ReplicationException failure)
+        else if (view.Replication.Links.GetValueOrDefault(tenant)?.Link is { } link)
         {
-            unusable = failure;
+            using var open = sources.Open(
+                link.Source,
+                view.Auth.Tenants.Find(tenant)?.Name ?? "",
+                link.Identity.Tenant
+            );
+            await RunUntilDeniedAsync(new MoveWorker(open.Source, target, tenant), tenant, canceled);
         }
-        using (open)
-        {
-            // The link worker runs even if the source cannot be opened, to report the error and to process a
-            // cancellation.
-            var worker = new LinkWorker(open?.Source ?? new UnusableSource(unusable!), target, tenant);
-            await (open is null ? worker.RunOnceAsync(canceled) : worker.RunAsync(canceled));
-        }
+    }
+
+    /// <summary>After a denial, the source is opened again, because files may have been added or corrected.</summary>
+    async Task RunUntilDeniedAsync(LinkWorker worker, uint tenant, CancellationToken canceled)
+    {
+        do await worker.RunOnceAsync(canceled);
+        while (
+            node.View.Replication.Links.TryGetValue(tenant, out var link)
+            && link.Progress.Problem?.Reason != ProblemReason.AccessDenied
+        );
     }
 
     /// <summary>
@@ -118,5 +124,5 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
     /// call to a source that does not respond. They exclude a switchover request, because a restart would discard a
     /// running copy.
     /// </summary>
-    sealed record Job(ulong Link, Source? Source, (LinkIntent, bool)? Cancellation, bool IsMonitoring);
+    sealed record Job(ulong Link, Source? Source, (LinkIntent, bool)? Cancellation, ulong? LatestEpoch);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
@@ -9,7 +8,7 @@ using Store.Protocol.Tenants;
 using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.Rpc.Calls;
-using Store.Rpc.FlowControl;
+using Store.Rpc.Pipeline;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Keyspaces;
@@ -19,15 +18,15 @@ using Store.State.Views;
 namespace Store.Replication.Service;
 
 /// <summary>
-/// Implements <c>storecluster.replication.ReplicationService</c>. The methods check a request and record it in the log.
-/// The leader's <see cref="LinkWorker"/> carries it out.
+/// Implements <c>ReplicationService</c> together with <see cref="SiteService"/>. The methods check a request and record
+/// it in the log. The leader's <see cref="LinkWorker"/> carries it out.
 /// </summary>
 public sealed class LinkService(
     MemberIdentity identity,
     INode node,
     IChangeTarget target,
     SourceFactory sources,
-    FlowController flow
+    MemberRole role
 )
 {
     const int SeedBytes = 16;
@@ -37,60 +36,40 @@ public sealed class LinkService(
 
     public async ValueTask<RpcResult> FollowAsync(FollowRequest request, RpcCall call)
     {
-        if (SourceFactory.Validate(request.Source, request.Tenant.Length > 0) is { } invalid)
+        if (SourceFactory.Validate(request.Source, request.Tenant) is { } invalid)
             return new Status(StatusCode.InvalidArgument, invalid);
-        if (request.Tenant.Length == 0 && sources.Flags is not null)
-            return Rejected("the member's --standby-of flag specifies the source; change or remove the flag instead");
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        if (LinkOf(node.View, request.Tenant) is { } existing && request.Source.Equals(existing.Link.Source))
+        var existing = LinkOf(node.View, request.Tenant);
+        var key = existing?.Link.Source.Files.GetValueOrDefault(ReplicationKeys.FileName)?.ToStringUtf8()
+            ?? ReplicationKeys.Create();
+        var stored = SourceFactory.ToStored(request.Source, key);
+        if (stored.Equals(existing?.Link.Source) && existing!.Problem?.Reason != ProblemReason.AccessDenied)
             return Describe();
-        var (info, unusable) = await ProbeAsync(request.Source, call);
+        var info = await AuthorizeAsync(request, key: null, call);
         var view = node.View;
-        if ((unusable ?? new LinkPlanner(view, info!, target.QuotaBytes).CheckSource(request.Tenant)) is { } problem)
+        if (new MovePlanner(view, info, target.Capacity.QuotaBytes).CheckSource(request.Tenant) is { } problem)
             return ToStatus(problem);
-        if (request.Tenant.Length > 0 && CheckMove(view, request.Tenant, info!) is not StoreError.None and var conflict)
+        if (CheckMove(view, request.Tenant, info) is not StoreError.None and var conflict)
             return conflict;
+        if (request.DryRun)
+            return Describe();
+        await AuthorizeAsync(request, key, call);
         var create = new CreateLink
         {
             Tenant = request.Tenant,
             Id = target.NewId(),
-            Source = request.Source,
-            Identity = Lineage.IdentityOf(info!),
-            Definition = info!.Tenant,
+            Source = stored,
+            Identity = Lineage.IdentityOf(info),
+            Definition = info.Tenant,
             SourceRevision = info.Revision,
             Seed = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(SeedBytes)),
         };
-        return request.DryRun ? Describe() : await ProposeAsync(new() { Create = create }, call);
-    }
-
-    public async ValueTask<RpcResult> PromoteAsync(PromoteRequest request, RpcCall call)
-    {
-        (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        var replication = node.View.Replication;
-        var switchover = new ReplicationCommand
-        {
-            Request = new() { Tenant = request.Tenant, Promote = request },
-        };
-        if (request.Tenant.Length > 0)
-            return await ProposeAsync(switchover, call);
-        if (replication.Role == ClusterRole.Primary)
-            return Describe();
-        if (await FindObstacleAsync(replication, call) is not { } obstacle)
-            return await ProposeAsync(switchover, call);
-        if (node.View.Replication.IsCopying)
-            return Rejected($"this standby cannot be promoted, because its copy is incomplete and {obstacle}");
-        var epoch = new Epoch { Id = target.NewId(), PromotedTimeMs = target.Now.WallMs };
-        return request.Force
-            ? await ProposeAsync(new() { FailOver = epoch }, call)
-            : Rejected(
-                $"a switchover is not possible: {obstacle}. To fail over, stop or isolate the primary and use --force."
-                    + $" The primary's writes after {Position(node.View)} are then lost"
-            );
+        return await ProposeAsync(new() { Create = create }, call);
     }
 
     public ValueTask<RpcResult> CancelAsync(CancelRequest request, RpcCall call) =>
-        request is { Tenant: "", Remove: true } && sources.Flags is not null
-            ? new(Rejected("the member's --standby-of flag would create the link again; remove the flag first"))
+        request is { Tenant: "", Remove: true } && sources.Sites is not null
+            ? new(Rejected("this member still has sites; restart every member without --sites first"))
             : ProposeAsync(
                 new()
                 {
@@ -99,86 +78,15 @@ public sealed class LinkService(
                 call
             );
 
-    public async ValueTask<RpcResult> RejoinAsync(RejoinRequest request, RpcCall call)
-    {
-        (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        var view = node.View;
-        if (view.Replication.Cluster is not { } link)
-            return StoreError.LinkNotFound;
-        if (view.Replication.Role == ClusterRole.Primary && Lineage.DivergedAfter(view) is null)
-            return Rejected("this cluster is the primary, so its data is not discarded; promote the standby instead");
-        var (info, unusable) = await ProbeAsync(sources.SourceOf(0, link.Link), call);
-        if ((unusable ?? new LinkPlanner(view, info!, target.QuotaBytes).Copy(link).Problem) is { } problem)
-            return ToStatus(problem);
-        return info!.Role == ClusterRole.Primary
-            ? await ProposeAsync(new() { Request = new() { Rejoin = request } }, call)
-            : Rejected("the source is not the primary, so this cluster's data is not discarded");
-    }
-
-    public async Task LostWritesAsync(LostWritesRequest request, RpcCall call)
-    {
-        (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        using var pinned = await flow.PinnedViews.PinAsync(node, call.Http);
-        var view = pinned.View;
-        if (Lineage.DivergedAfter(view) is null && view.Replication.Role == ClusterRole.Primary)
-            throw new RpcException(
-                Rejected(
-                    "this cluster is the primary, so it has no lost writes; use the former primary, and if it has not"
-                        + " been fenced, run 'store standby follow' on it with the URLs of the new primary"
-                )
-            );
-        using var pages = LostWrites.Read(pinned, Lineage.DivergedAfter(view) ?? view.Revision.Value).GetEnumerator();
-        while (await Task.Run(pages.MoveNext, call.Aborted))
-        {
-            call.Stream!.ThrowIfRevoked();
-            await flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(pages.Current, call.Aborted));
-        }
-    }
-
-    /// <summary>Returns why a switchover is not possible, or <c>null</c> if it is.</summary>
-    /// <exception cref="RpcException">A failover is not possible either.</exception>
-    async Task<string?> FindObstacleAsync(ReplicationView replication, RpcCall call)
-    {
-        const string Fenced = "this cluster is fenced and does not follow the promoted cluster";
-        if (replication.Cluster is not { } link)
-            return Fenced;
-        var source = sources.SourceOf(0, link.Link);
-        // The location is not probed, because a failover must not wait for an object store at the lost site.
-        if (source is not null && SourceFactory.IsBackupLocation(source))
-            return "the source is a backup location, through which the primary cannot be fenced";
-        var (info, unusable) = await ProbeAsync(source, call);
-        var view = node.View;
-        // A switchover that was already running may have completed in the meantime.
-        if (view.Replication is { Role: ClusterRole.Primary } or { Cluster: null })
-            return null;
-        var planner = info is null ? null : new LinkPlanner(view, info, target.QuotaBytes);
-        var problem = unusable ?? planner!.Plan(view.Replication.Cluster).Problem;
-        if (
-            planner is { HasCompetingPrimary: true }
-            && (problem is not null || view.Replication.Role == ClusterRole.Fenced)
-        )
-            throw new RpcException(
-                Rejected(
-                    "the source is serving as the primary, and a failover would leave two primaries;"
-                        + $" {problem?.Message ?? "wait until this cluster follows it"}"
-                )
-            );
-        return view.Replication.Role == ClusterRole.Fenced ? Fenced
-            : problem is not null ? problem.Message
-            : info!.Role == ClusterRole.Primary || view.Replication.Cluster.Link.IsFencing ? null
-            : "the source is not the primary";
-    }
-
-    async Task<(SourceInfo? Info, Problem? Problem)> ProbeAsync(Source? source, RpcCall call)
+    async Task<SourceInfo> AuthorizeAsync(FollowRequest request, string? key, RpcCall call)
     {
         try
         {
-            using var open = sources.Open(source);
-            return (await open.Source.DescribeAsync(0, call.Aborted), null);
+            return await sources.AuthorizeAsync(request.Source, request.Tenant, key, call.Aborted);
         }
         catch (ReplicationException failure)
         {
-            return (null, failure.Problem);
+            throw new RpcException(ToStatus(failure.Problem));
         }
     }
 
@@ -192,7 +100,7 @@ public sealed class LinkService(
             : MoveRules.CheckReceiver(view.Auth, name, view.UsageOf(tenant?.Id ?? 0), source.Tenant);
     }
 
-    async ValueTask<RpcResult> ProposeAsync(ReplicationCommand command, RpcCall call)
+    internal async ValueTask<RpcResult> ProposeAsync(ReplicationCommand command, RpcCall call)
     {
         var result = await node.ProposeAsync(new() { Replication = command }, call, identity);
         // A repeated request to switch over finds no link if the move has already completed.
@@ -204,7 +112,7 @@ public sealed class LinkService(
         return result.Failed && !isDone ? result : Describe();
     }
 
-    RpcResult Describe()
+    internal RpcResult Describe(string plan = "")
     {
         var view = node.View;
         var replication = view.Replication;
@@ -212,47 +120,40 @@ public sealed class LinkService(
             new ReplicationStatus
             {
                 Header = identity.Header(view.Revision, node.Status),
-                Role = replication.Role,
-                Epochs = { Lineage.Of(view) },
+                Role = role.In(view),
+                Epochs = { replication.Epochs },
                 Cluster = replication.Cluster is { } link ? Describe(view, link) : null,
                 Tenants =
                 {
                     replication.Links.Values.Where(each => each.Tenant != 0).Select(each => Describe(view, each)),
                 },
-                IsSuperseded = replication.IsSuperseded,
-                DivergedAfter = Lineage.DivergedAfter(view) ?? 0,
+                Latest = replication.Latest,
+                DivergedAfter = replication.Cluster?.Link.Divergence?.CommonRevision ?? 0,
+                PrimaryUrls = { role.PrimaryUrls(view) },
+                Readiness = PromotionChecks.ReadinessOf(view, target.Capacity, target.Now.WallMs),
+                Slots = { replication.Record.Slots },
+                Plan = plan,
             }
         );
     }
 
     LinkStatus Describe(StateView view, LinkState link)
     {
-        var source = sources.SourceOf(link.Tenant, link.Link)?.Clone();
+        var source = link.Link.Source?.Clone();
         source?.Files.Clear();
         return new()
         {
             Tenant = view.Auth.Tenants.Find(link.Tenant)?.Name ?? "",
             Link = new(link.Link) { Source = source },
-            Progress = link.Progress,
+            Progress = new(link.Progress) { Problem = link.Problem },
             LagMs = link.LagMs(target.Now.WallMs),
         };
     }
 
     static LinkState? LinkOf(StateView view, string tenant) =>
-        tenant.Length == 0 ? view.Replication.Cluster
-        : view.Auth.Tenants.Find(tenant) is { } found ? view.Replication.Links.GetValueOrDefault(found.Id)
-        : null;
+        view.Auth.Tenants.Find(tenant) is { } found ? view.Replication.Links.GetValueOrDefault(found.Id) : null;
 
-    static string Position(StateView view) =>
-        Lineage.DivergedAfter(view) is { } common ? $"revision {common}"
-        : view.Replication.Cluster?.Progress.RevisionTimeMs is > 0 and var time
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $"revision {view.Revision} ({DateTimeOffset.FromUnixTimeMilliseconds(time):yyyy-MM-ddTHH:mm:ssZ})"
-            )
-        : $"revision {view.Revision}";
-
-    static Status ToStatus(Problem problem) =>
+    internal static Status ToStatus(Problem problem) =>
         new(
             problem.Reason switch
             {
@@ -263,5 +164,5 @@ public sealed class LinkService(
             problem.Message
         );
 
-    static Status Rejected(string message) => new(StatusCode.FailedPrecondition, message);
+    internal static Status Rejected(string message) => new(StatusCode.FailedPrecondition, message);
 }

@@ -16,13 +16,19 @@ namespace Store.Replication.Service;
 /// <summary>
 /// Lets a link worker write to a running member. A tenant's changes yield to the other tenants' requests.
 /// </summary>
-public sealed class NodeTarget(INode node, BatchPacer pacer, ApiOptions options, TimeProvider time) : IChangeTarget
+public sealed class NodeTarget(
+    INode node,
+    BatchPacer pacer,
+    ApiOptions options,
+    Func<long> freeDiskBytes,
+    TimeProvider time
+) : IChangeTarget
 {
     const int MaxBytes = 512 << 10;
 
     public StateView View => node.View;
 
-    public long QuotaBytes => Math.Max(0, options.QuotaBytes);
+    public Capacity Capacity => new(Math.Max(0, options.QuotaBytes), freeDiskBytes());
 
     /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);

@@ -14,22 +14,48 @@ static partial class ReplicationLog
     public static void LogChanges(ILogger logger, ReplicationView before, StateView view)
     {
         var now = view.Replication;
-        if (now.Role != before.Role || now.Record.Epochs.Count != before.Record.Epochs.Count)
-            RoleChanged(logger, now.Role, now.Record.Epochs.LastOrDefault()?.Number ?? 0, view.Revision.Value);
+        if (now.Role != before.Role || now.Latest?.Id != before.Latest?.Id)
+            RoleChanged(logger, now.Role, now.Latest?.Number ?? 0, view.Revision.Value);
         foreach (var (id, link) in now.Links)
         {
             var old = before.Links.GetValueOrDefault(id);
             var tenant = view.Auth.Tenants.Find(id)?.Name ?? "";
             if (link.Link.Stage != old?.Link.Stage || link.Link.Intent != old.Link.Intent)
                 LinkChanged(logger, tenant, link.Link.Stage, link.Link.Intent, link.Progress.Revision);
-            if (link.Progress.Problem is { } problem && problem.Reason != old?.Progress.Problem?.Reason)
+            if (link.Link.Copy is { } copy && old?.Link.Copy is null)
+                Copying(logger, copy.Source.Site, ReasonForCopy(link), copy.IsStaged);
+            if (link.Problem is { } problem && problem.Reason != old?.Problem?.Reason)
                 Blocked(logger, tenant, problem.Reason, problem.Message);
-            else if (link.Progress.Problem is null && old?.Progress.Problem is not null)
+            else if (link.Problem is null && old?.Problem is not null)
                 Resumed(logger, tenant);
             if (link.Link.SwitchoverFailure is { } failure && !failure.Equals(old?.Link.SwitchoverFailure))
                 SwitchoverFailed(logger, tenant, failure.Message);
         }
     }
+
+    static string ReasonForCopy(LinkState link) =>
+        link.Link switch
+        {
+            { Consent: not null } => "an administrator has requested it",
+            { Stage: LinkStage.Copying } => "this cluster has no complete data",
+            _ => $"the primary no longer has the history after revision {link.Progress.Revision}",
+        };
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "copying the primary")]
+    static partial void Copying(ILogger logger, string site, string reason, bool keepsData);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "serving as the primary although another site has not responded; check that it was not promoted"
+    )]
+    public static partial void ServingUnconfirmed(ILogger logger, double timeoutSeconds);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "the data belongs to another site, so this member accepts no writes; correct --site, or use a new"
+            + " data directory if this one is a copy"
+    )]
+    public static partial void WrongSite(ILogger logger, string siteOfData, string siteOfMember);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "replication failed unexpectedly; retrying")]
     public static partial void WorkerFailed(ILogger logger, Exception exception);

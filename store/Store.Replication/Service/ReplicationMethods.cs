@@ -10,27 +10,33 @@ public static class ReplicationMethods
 {
     const MethodTraits Write = Writes | ManagesAuth | Unmetered;
 
-    public static RpcMethod[] Methods(LinkService links) =>
+    public static RpcMethod[] Methods(LinkService links, SiteService sites) =>
         [
             new Unary<ReplicationStatusRequest>(links.StatusAsync, RootOnly, Unmetered, "replication/status"),
             new Unary<FollowRequest>(links.FollowAsync, RootOnly, Write),
-            new Unary<PromoteRequest>(links.PromoteAsync, RootOnly, Write),
+            new Unary<PromoteRequest>(sites.PromoteAsync, RootOnly, Write),
             new Unary<CancelRequest>(links.CancelAsync, RootOnly, Write),
-            new Unary<RejoinRequest>(links.RejoinAsync, RootOnly, Write),
-            new ServerStream<LostWritesRequest>(links.LostWritesAsync, RootOnly, ManagesAuth | Unmetered),
+            new Unary<RejoinRequest>(sites.RejoinAsync, RootOnly, Write),
+            new Unary<EraseHistoryRequest>(sites.EraseHistoryAsync, RootOnly, Write),
+            new ServerStream<LostWritesRequest>(sites.LostWritesAsync, RootOnly, ManagesAuth | Unmetered),
         ];
 
     /// <summary>
     /// A target's requests do not queue behind those of clients, so that client load does not increase the replication
     /// lag.
     /// </summary>
-    public static RpcMethod[] Methods(SourceService source) =>
+    public static RpcMethod[] Methods(SourceService source)
+    {
+        var link = ForLinks(source.AuthenticateAsync);
+        return
         [
-            new Unary<DescribeRequest>(source.DescribeAsync, RootOnly, Unmetered) { Flow = FlowClass.Exempt },
-            new ServerStream<CopyRequest>(source.CopyAsync, RootOnly, ManagesAuth | Unmetered),
-            new Unary<PullRequest>(source.PullAsync, RootOnly, Unmetered) { Flow = FlowClass.Exempt },
-            new Unary<DigestRequest>(source.DigestAsync, RootOnly, Unmetered) { Flow = FlowClass.Exempt },
-            new Unary<FenceRequest>(source.FenceAsync, RootOnly, Write) { Flow = FlowClass.Exempt },
-            new Unary<UnfenceRequest>(source.UnfenceAsync, RootOnly, Write) { Flow = FlowClass.Exempt },
+            new Unary<AuthorizeMoveRequest>(source.AuthorizeMoveAsync, RootOnly, Write),
+            new Unary<DescribeRequest>(source.DescribeAsync, link, Unmetered) { Flow = FlowClass.Exempt },
+            new ServerStream<CopyRequest>(source.CopyAsync, link, ManagesAuth | Unmetered),
+            new Unary<PullRequest>(source.PullAsync, link, Unmetered) { Flow = FlowClass.Exempt },
+            new Unary<DigestRequest>(source.DigestAsync, link, Unmetered) { Flow = FlowClass.Exempt },
+            new Unary<FenceRequest>(source.FenceAsync, link, Write) { Flow = FlowClass.Exempt },
+            new Unary<UnfenceRequest>(source.UnfenceAsync, link, Write) { Flow = FlowClass.Exempt },
         ];
+    }
 }

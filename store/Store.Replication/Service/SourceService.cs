@@ -1,5 +1,10 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Grpc.Core;
 using Store.Node.Loop;
 using Store.Protocol.Replication;
+using Store.Replication.Following;
+using Store.Replication.Sources;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
@@ -10,19 +15,66 @@ using Store.State.Views;
 namespace Store.Replication.Service;
 
 /// <summary>Implements <c>storecluster.replication.ReplicationSource</c>.</summary>
-public sealed class SourceService(MemberIdentity identity, INode node, FlowController flow, TimeProvider time)
+public sealed class SourceService(
+    MemberIdentity identity,
+    INode node,
+    FlowController flow,
+    IChangeTarget target,
+    SourceFactory sources
+)
 {
+    readonly ulong process = target.NewId();
+
+    /// <summary>Checks the caller's key before its request is read.</summary>
+    public async ValueTask<StoreError> AuthenticateAsync(RpcCall call)
+    {
+        var hash = ReplicationKeys.Hash(call.Http.Request.Headers[ReplicationKeys.KeyHeader].ToString());
+        var id = TenantOf(call);
+        if (id == 0)
+            return sources.IsSiteKey(hash) ? StoreError.None : StoreError.PermissionDenied;
+        // The key may have just been added through another member.
+        if (CheckMoveKey() != StoreError.None && await node.ReadIndexAsync(call) is not StoreError.None and var error)
+            return error;
+        return CheckMoveKey();
+
+        StoreError CheckMoveKey() =>
+            node.View.Auth.Tenants.Find(id) is not { } tenant ? StoreError.TenantNotFound
+            : tenant.Record.MoveKeys.Contains(hash) ? StoreError.None
+            : StoreError.PermissionDenied;
+    }
+
     public async ValueTask<RpcResult> DescribeAsync(DescribeRequest request, RpcCall call)
     {
-        using var pinned = await PinAsync(call);
-        var error = ChangeReader.Describe(pinned, request, out var info);
-        return error != StoreError.None ? error : RpcResult.Of(info);
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        RequireScope(call, node.View.Auth.Tenants.Find(request.Tenant)?.Id);
+        if (TenantOf(call) == 0)
+        {
+            if (request.Caller is not { } caller || !sources.Sites!.Others.Contains(caller.Site))
+                return new Status(
+                    StatusCode.FailedPrecondition,
+                    $"the caller is not one of the other sites of {sources.Sites!.Name}; give every site the same"
+                        + " --sites"
+                        + " and its own --site"
+                );
+            (await OtherSites.LearnAsync(target, caller, call.Aborted)).ThrowIfFailed();
+        }
+        return Describe(request);
+    }
+
+    public async ValueTask<RpcResult> AuthorizeMoveAsync(AuthorizeMoveRequest request, RpcCall call)
+    {
+        if (request is not { Tenant.Length: > 0, KeyHash.Length: 0 or SHA256.HashSizeInBytes })
+            return new Status(StatusCode.InvalidArgument, "specify a tenant, and the SHA-256 hash of a key or none");
+        var result = request.KeyHash.IsEmpty
+            ? await node.ReadIndexAsync(call)
+            : await node.ProposeAsync(new() { Replication = new() { Authorize = request } }, call, identity);
+        return result.Failed ? result : Describe(new DescribeRequest { Tenant = request.Tenant });
     }
 
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
         using var permit = await call.AcquireAsync(flow.Snapshots);
-        using var pinned = await PinAsync(call);
+        using var pinned = await PinAsync(call, request.Identity);
         var reader = ChangeReader.Open(pinned, request.Identity)
             ?? throw StatusMapping.ToException(StoreError.SourceChanged);
         using var batches = (await Task.Run(reader.Copy, call.Aborted)).GetEnumerator();
@@ -35,31 +87,61 @@ public sealed class SourceService(MemberIdentity identity, INode node, FlowContr
 
     public async ValueTask<RpcResult> PullAsync(PullRequest request, RpcCall call)
     {
-        using var pinned = await PinAsync(call);
+        using var pinned = await PinAsync(call, request.Identity);
         if (ChangeReader.Open(pinned, request.Identity) is not { } reader)
             return StoreError.SourceChanged;
-        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = target.Now.WallMs;
         var (error, response) = await Task.Run(() => (reader.Pull(request, now, out var pulled), pulled));
         return error == StoreError.None ? RpcResult.Of(response) : Explain(error);
     }
 
     public async ValueTask<RpcResult> DigestAsync(DigestRequest request, RpcCall call)
     {
-        using var pinned = await PinAsync(call);
+        using var pinned = await PinAsync(call, request.Identity);
         if (ChangeReader.Open(pinned, request.Identity) is not { } reader)
             return StoreError.SourceChanged;
         var (error, digest) = await NodeTarget.HashAsync(
             onPage => (reader.Digest(request, onPage, out var hashed), hashed),
             call.Aborted
         );
+        digest.Process = process;
         return error == StoreError.None ? RpcResult.Of(digest) : StoreError.SourceChanged;
     }
 
-    public ValueTask<RpcResult> FenceAsync(FenceRequest request, RpcCall call) =>
-        node.ProposeAsync(new() { Replication = new() { Fence = request } }, call, identity);
+    public ValueTask<RpcResult> FenceAsync(FenceRequest request, RpcCall call)
+    {
+        RequireScope(call, request.Identity?.Tenant);
+        return node.ProposeAsync(new() { Replication = new() { Fence = request } }, call, identity);
+    }
 
-    public ValueTask<RpcResult> UnfenceAsync(UnfenceRequest request, RpcCall call) =>
-        node.ProposeAsync(new() { Replication = new() { Unfence = request } }, call, identity);
+    public ValueTask<RpcResult> UnfenceAsync(UnfenceRequest request, RpcCall call)
+    {
+        RequireScope(call, request.Tenant);
+        return node.ProposeAsync(new() { Replication = new() { Unfence = request } }, call, identity);
+    }
+
+    /// <summary>Returns the ID of the tenant that the caller's key is for, or 0 for a site.</summary>
+    static uint TenantOf(RpcCall call) =>
+        uint.TryParse(
+            call.Http.Request.Headers[ReplicationKeys.TenantHeader].ToString(),
+            CultureInfo.InvariantCulture,
+            out var id
+        )
+            ? id
+            : 0;
+
+    static void RequireScope(RpcCall call, uint? tenant)
+    {
+        if ((tenant ?? 0) != TenantOf(call))
+            throw StatusMapping.ToException(StoreError.PermissionDenied);
+    }
+
+    RpcResult Describe(DescribeRequest request)
+    {
+        using var pinned = node.View.Pin();
+        var error = ChangeReader.Describe(pinned, request, target.Now.WallMs, out var info);
+        return error != StoreError.None ? error : RpcResult.Of(info);
+    }
 
     /// <summary>
     /// A target that is ahead of the source must compare the two histories again. Unlike a target that is too far
@@ -68,8 +150,9 @@ public sealed class SourceService(MemberIdentity identity, INode node, FlowContr
     static StoreError Explain(StoreError error) =>
         error == StoreError.FutureRevision ? StoreError.SourceChanged : error;
 
-    async ValueTask<PinnedView> PinAsync(RpcCall call)
+    async ValueTask<PinnedView> PinAsync(RpcCall call, SourceIdentity? source)
     {
+        RequireScope(call, source?.Tenant);
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         return await flow.PinnedViews.PinAsync(node, call.Http);
     }

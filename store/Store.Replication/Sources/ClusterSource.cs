@@ -9,7 +9,8 @@ namespace Store.Replication.Sources;
 
 /// <summary>Another StoreCluster, or one of its tenants.</summary>
 /// <param name="tenant">The name of the tenant, or empty for the whole cluster.</param>
-sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) : IChangeSource
+/// <param name="identify">Returns the headers with the link's current key.</param>
+sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant, Func<Metadata> identify) : IChangeSource
 {
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
@@ -19,21 +20,22 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) :
     /// <summary>A digest reads all data. The connection's keepalive detects a source that has disappeared.</summary>
     static readonly TimeSpan DigestTimeout = TimeSpan.FromHours(6);
 
-    readonly SourceMembers members = new(clients);
+    readonly SourceMembers members = new(
+        clients,
+        tenant.Length == 0
+            ? $"use the same {ReplicationKeys.FileName} at every site"
+            : "run 'store tenant move' with --from again"
+    );
 
-    public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
-    {
-        var request = new DescribeRequest { Tenant = tenant, ChecksumRevision = checksumRevision };
-        var info = await CallAsync(
-            (client, call) => client.DescribeAsync(request, call),
-            RequestTimeout,
-            null,
-            cancellationToken
-        );
-        return info!.Epochs.Count > 0
-            ? info
-            : throw new ReplicationException(ProblemReason.SourceNotReady, "the source has no identity yet");
-    }
+    public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken) =>
+        (
+            await CallAsync(
+                (client, call) => client.DescribeAsync(new(request) { Tenant = tenant }, call),
+                RequestTimeout,
+                null,
+                cancellationToken
+            )
+        )!;
 
     public async IAsyncEnumerable<ChangeBatch> CopyAsync(
         SourceIdentity identity,
@@ -43,10 +45,10 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) :
         var member = members.Current;
         await using var batches = member
             .StreamAsync(
-                (channel, headers) =>
+                (channel, _) =>
                     new ReplicationSourceClient(channel).Copy(
                         new() { Identity = identity },
-                        headers,
+                        identify(),
                         null,
                         cancellationToken
                     ),
@@ -77,8 +79,14 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) :
         )
             is not null;
 
+    /// <summary>A tenant that has been deleted has no fence to lift.</summary>
     public Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken) =>
-        CallAsync((client, call) => client.UnfenceAsync(request, call), RequestTimeout, null, cancellationToken);
+        CallAsync(
+            (client, call) => client.UnfenceAsync(request, call),
+            RequestTimeout,
+            StatusCode.NotFound,
+            cancellationToken
+        );
 
     public void Dispose() => members.Dispose();
 
@@ -91,7 +99,7 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant) :
     )
         where T : class =>
         members.CallAsync(
-            (channel, options) => call(new(channel), options).ResponseAsync,
+            (channel, options) => call(new(channel), options.WithHeaders(identify())).ResponseAsync,
             timeout,
             expected,
             cancellationToken

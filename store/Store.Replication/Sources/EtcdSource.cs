@@ -42,7 +42,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
 
     public event Action? Fenced;
 
-    public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
+    public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken)
     {
         var status = await etcd.StatusAsync(cancellationToken);
         if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < MinimumVersion)
@@ -66,6 +66,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             Epochs = { new Epoch { Id = header.ClusterId ^ salt } },
             Revision = header.Revision,
             Bytes = status.DbSizeInUse,
+            MaxProtocol = LinkProtocol.Max,
         };
     }
 

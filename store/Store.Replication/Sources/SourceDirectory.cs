@@ -7,22 +7,19 @@ namespace Store.Replication.Sources;
 
 /// <summary>
 /// The private directory of one open source. It holds the source's downloads, and the credentials from the replicated
-/// state as files, so that a source reads them in the same way as those from <c>--standby-credentials-dir</c>.
+/// state as files, which is the form that the client reads.
 /// </summary>
 public sealed class SourceDirectory : IDisposable
 {
     readonly string root;
 
     /// <param name="parent">The directory in which to create this one.</param>
-    /// <param name="credentials">An existing directory of credentials, or <c>null</c> to use the source's.</param>
-    public SourceDirectory(string parent, Source source, string? credentials)
+    public SourceDirectory(string parent, Source source)
     {
         root = Path.Combine(parent, Guid.NewGuid().ToString("n"));
         Scratch = Path.Combine(root, "scratch");
-        Credentials = credentials ?? Path.Combine(root, "credentials");
+        Credentials = Path.Combine(root, "credentials");
         PrivateFile.CreateDirectory(Scratch);
-        if (credentials is not null)
-            return;
         PrivateFile.CreateDirectory(Credentials);
         foreach (var (name, content) in source.Files)
         {
@@ -35,32 +32,24 @@ public sealed class SourceDirectory : IDisposable
 
     public string Credentials { get; }
 
-    /// <summary>Returns the path of a credential, or <c>null</c> if it was not provided.</summary>
-    public string? Find(string name) => Path.Combine(Credentials, name) is var path && File.Exists(path) ? path : null;
-
-    /// <summary>
-    /// Returns the settings from ca.crt, tls.crt, tls.key, username and password. The user defaults to root.
-    /// </summary>
+    /// <summary>Returns the settings from ca.crt, tls.crt and tls.key in a directory. All are optional.</summary>
     /// <exception cref="ReplicationException">A certificate has no key, or a key has no certificate.</exception>
-    public MemberOptions MemberAt(Uri url)
+    public static MemberOptions MemberAt(string url, string credentials)
     {
-        var cert = Find("tls.crt");
-        var key = Find("tls.key");
-        var password = Find("password");
-        if (cert is null != key is null)
-            throw new ReplicationException(
+        var member = new MemberOptions(new Uri(url))
+        {
+            CAFile = Find("ca.crt"),
+            CertFile = Find("tls.crt"),
+            KeyFile = Find("tls.key"),
+        };
+        return member.CertFile is null == member.KeyFile is null
+            ? member
+            : throw new ReplicationException(
                 ProblemReason.AccessDenied,
                 "the source's credentials have only one of tls.crt and tls.key; provide both or neither"
             );
-        var user = Find("username") is { } file ? File.ReadAllText(file).Trim() : "root";
-        return new MemberOptions(url)
-        {
-            CAFile = Find("ca.crt"),
-            CertFile = cert,
-            KeyFile = key,
-            User = password is null ? null : user,
-            PasswordFile = password,
-        };
+
+        string? Find(string name) => Path.Combine(credentials, name) is var path && File.Exists(path) ? path : null;
     }
 
     public void Dispose()

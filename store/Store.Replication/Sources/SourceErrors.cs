@@ -1,7 +1,6 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Grpc.Core;
-using Store.Agent;
 using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
@@ -27,7 +26,8 @@ public static class SourceErrors
     internal static StatusCode? CodeOf(Exception failure) => RpcOf(failure)?.StatusCode;
 
     /// <summary>Explains the failure of a call to a member of a StoreCluster or of etcd.</summary>
-    internal static ReplicationException Explain(Exception failure, MemberOptions member)
+    /// <param name="keyAdvice">The remedy for a rejected key, or <c>null</c> if the caller is a user.</param>
+    internal static ReplicationException Explain(Exception failure, MemberOptions member, string? keyAdvice = null)
     {
         var rpc = RpcOf(failure);
         var host = member.Endpoint.Authority;
@@ -50,33 +50,22 @@ public static class SourceErrors
                     + " certificate signed by a CA that it trusts",
                 SourceFailure.ConnectionClosed
             ),
-            _ => Explain(rpc?.StatusCode, host, detail),
+            _ => Explain(
+                rpc?.StatusCode,
+                host,
+                detail,
+                keyAdvice ?? "provide the credentials of a user with the root role"
+            ),
         };
     }
 
-    /// <summary>
-    /// Explains a failure to read a backup location. The exception's message already includes advice.
-    /// </summary>
-    internal static ReplicationException Explain(BackupException failure) =>
-        new(
-            failure.Failure switch
-            {
-                BackupFailure.Unreachable => ProblemReason.SourceUnreachable,
-                BackupFailure.Denied => ProblemReason.AccessDenied,
-                BackupFailure.NotRecoverable => ProblemReason.SourceNotReady,
-                _ => ProblemReason.Failed,
-            },
-            failure.Message,
-            failure
-        );
-
-    static ReplicationException Explain(StatusCode? code, string host, string detail) =>
+    static ReplicationException Explain(StatusCode? code, string host, string detail, string accessAdvice) =>
         code switch
         {
             StatusCode.Aborted => ReplicationException.Outdated($"{host}: {detail}"),
             StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument => Denied(
                 SourceFailure.LoginRejected,
-                $"{host} denied access ({detail}); provide the credentials of a user with the root role"
+                $"{host} denied access ({detail}); {accessAdvice}"
             ),
             StatusCode.Unimplemented => new(
                 ProblemReason.Failed,

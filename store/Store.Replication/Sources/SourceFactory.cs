@@ -1,55 +1,62 @@
-using System.Text.RegularExpressions;
-using Store.Agent;
+using Google.Protobuf;
 using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using static Store.Protocol.Replication.ReplicationService;
 
 namespace Store.Replication.Sources;
 
-/// <summary>The source that a member's flags specify.</summary>
-/// <param name="CredentialsDirectory">The directory of the source's credentials, or <c>null</c>.</param>
-public sealed record StandbyOptions(Source Source, string? CredentialsDirectory);
-
-/// <summary>An open source together with its files.</summary>
-public sealed record OpenSource(IChangeSource Source, SourceDirectory Directory) : IDisposable
+/// <summary>The open source of a move, together with its files.</summary>
+public sealed record OpenSource(IChangeSource Source, SourceDirectory? Directory) : IDisposable
 {
     public void Dispose()
     {
         Source.Dispose();
-        Directory.Dispose();
+        Directory?.Dispose();
     }
 }
 
-/// <summary>Opens the source of a link.</summary>
+/// <summary>Opens the sources of links. A source that cannot be opened fails every call with the reason.</summary>
 /// <param name="directory">A directory for temporary files that belongs to this factory.</param>
-/// <param name="flags">The source from this member's flags, which takes precedence over the cluster's link.</param>
-public sealed partial class SourceFactory(string directory, StandbyOptions? flags)
+/// <param name="credentials">The member's --replication-credentials-dir, which it has whenever it has sites.</param>
+public sealed class SourceFactory(string directory, string? credentials, SiteOptions? sites)
 {
-    public StandbyOptions? Flags => flags;
+    const string Password = "password";
+    static readonly string[] FileNames = ["ca.crt", "tls.crt", "tls.key", "username", Password];
+    static readonly TimeSpan AuthorizeTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Validates a source. Returns the error message, or <c>null</c> if the source is valid.</summary>
-    /// <param name="isMove">Whether the target is a tenant.</param>
-    public static string? Validate(Source? source, bool isMove)
+    public SiteOptions? Sites => sites;
+
+    /// <summary>Validates the source of a move. Returns the error message, or <c>null</c> if it is valid.</summary>
+    public static string? Validate(Source? source, string tenant)
     {
         if (source is not { Urls.Count: > 0 })
             return "the source has no URLs; specify the client URLs of its members";
-        if (source.Files.Keys.FirstOrDefault(name => !FileName().IsMatch(name)) is { } invalid)
+        if (source.Files.Keys.Except(FileNames).FirstOrDefault() is { } invalid)
             return $"'{invalid}' is not a valid name for a credential file";
-        if (isMove != (source.IsEtcd || source.Tenant.Length > 0) || (source.IsEtcd && source.Tenant.Length > 0))
-            return "a tenant's source must be either a tenant or etcd, and a standby's source must be a whole cluster";
-        if (!isMove && IsBackupLocation(source))
-            return
-                source.Endpoint.Length == 0
-                || (
-                    Uri.TryCreate(source.Endpoint, UriKind.Absolute, out var endpoint)
-                    && endpoint.Scheme is "http" or "https"
-                )
-                ? null
-                : $"the object store's endpoint '{source.Endpoint}' is not an HTTP or HTTPS URL";
-        return source.Urls.FirstOrDefault(url => !IsClientUrl(url)) is { } other
-            ? $"'{other}' is not a client URL such as https://store.example.com:2379"
-                + (isMove ? "" : ", or a single backup location such as s3://BUCKET/PREFIX")
-            : null;
+        if (tenant.Length == 0 || source.IsEtcd == source.Tenant.Length > 0)
+            return "a move needs the name of a tenant, and a source that is either a tenant or etcd";
+        if (source.IsEtcd && source.Files.ContainsKey(Password))
+            return $"etcd's password must not be stored in the cluster; move it to the file {PasswordFileOf(tenant)} in"
+                + " the --replication-credentials-dir of every member";
+        return source.Urls.Select(ValidateUrl).FirstOrDefault(error => error is not null);
+    }
+
+    /// <summary>Returns an error message unless the text is a client URL.</summary>
+    public static string? ValidateUrl(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri)
+        && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/" }
+            ? null
+            : $"'{url}' is not a client URL such as https://store.example.com:2379";
+
+    /// <summary>Returns a source as it is stored, with the move's key in place of the password.</summary>
+    public static Source ToStored(Source source, string key)
+    {
+        var stored = source.Clone();
+        stored.Files.Remove(Password);
+        if (!source.IsEtcd)
+            stored.Files[ReplicationKeys.FileName] = ByteString.CopyFromUtf8(key);
+        return stored;
     }
 
     /// <summary>Removes the files that a previous process left behind.</summary>
@@ -59,51 +66,126 @@ public sealed partial class SourceFactory(string directory, StandbyOptions? flag
             Directory.Delete(directory, recursive: true);
     }
 
-    /// <summary>Returns the source that this member uses for a link, or <c>null</c> if none is configured.</summary>
-    public Source? SourceOf(uint tenant, Link link) => tenant == 0 && flags is not null ? flags.Source : link.Source;
-
-    /// <exception cref="ReplicationException">The source is unknown, or its credentials cannot be read.</exception>
-    public OpenSource Open(Source? source)
+    /// <summary>Returns whether a key is one of those that the sites share.</summary>
+    public bool IsSiteKey(ByteString hash)
     {
-        if (source is null)
-            throw new ReplicationException(
-                ProblemReason.Failed,
-                "this member knows no source; start every member with --standby-of, or run 'store standby follow'"
-            );
-        SourceDirectory? files = null;
         try
         {
-            files = new(directory, source, ReferenceEquals(source, flags?.Source) ? flags.CredentialsDirectory : null);
-            return new(Create(source, files), files);
+            return sites is not null && ReplicationKeys.Read(credentials!).Select(ReplicationKeys.Hash).Contains(hash);
         }
-        catch (Exception e)
+        catch (ReplicationException)
         {
-            files?.Dispose();
-            if (e is BackupException or ClientException or IOException or UnauthorizedAccessException)
-                throw new ReplicationException(ProblemReason.AccessDenied, $"cannot open the source: {e.Message}", e);
-            throw;
+            // This member's own calls report the file.
+            return false;
         }
     }
 
-    static IChangeSource Create(Source source, SourceDirectory files)
+    public OtherSites OpenSites() =>
+        new((sites?.Others ?? []).ToDictionary(name => name, OpenSite))
+        {
+            IsFirstSite = sites is not null && sites.Urls.First().Key == sites.Name,
+        };
+
+    /// <param name="tenant">The name of the tenant in this cluster.</param>
+    /// <param name="sourceTenant">The ID of the tenant at the source.</param>
+    public OpenSource Open(Source source, string tenant, uint sourceTenant)
     {
-        if (IsBackupLocation(source))
-            return new BackupSource(BackupLocation.Of(source, files), files.Scratch);
-        List<MemberClient> members = [.. source.Urls.Select(url => new MemberClient(files.MemberAt(new(url))))];
-        return source.IsEtcd
-            ? new EtcdSource(new(members), Path.Combine(files.Scratch, "snapshot.db"), isMigration: false)
-            : new ClusterSource(members, source.Tenant);
+        SourceDirectory? files = null;
+        var opened = TryOpen(() =>
+        {
+            files = new SourceDirectory(directory, source);
+            return source.IsEtcd
+                ? OpenEtcd(source, tenant, files)
+                : OpenCluster(source.Urls, files.Credentials, source.Tenant, sourceTenant);
+        });
+        return new OpenSource(opened, files);
     }
 
-    public static bool IsBackupLocation(Source source) =>
-        source.Urls is [var url]
-        && Uri.TryCreate(url, UriKind.Absolute, out var uri)
-        && uri.Scheme is "s3" or "azblob" or "file";
+    /// <summary>Describes the source of a move with the administrator's credentials.</summary>
+    /// <param name="key">The key that the source is to accept from now on, or <c>null</c> to change nothing.</param>
+    /// <exception cref="ReplicationException">The source cannot be used.</exception>
+    public async Task<SourceInfo> AuthorizeAsync(Source source, string tenant, string? key, CancellationToken canceled)
+    {
+        if (source.IsEtcd)
+        {
+            using var etcd = Open(source, tenant, sourceTenant: 0);
+            return await etcd.Source.DescribeAsync(new(), canceled);
+        }
+        var password = source.Files.GetValueOrDefault(Password)?.ToStringUtf8().Trim();
+        using var files = Opening(() => new SourceDirectory(directory, ToStored(source, key: "")));
+        using var members = new SourceMembers(
+            Opening(() =>
+                Connect(source.Urls, files.Credentials, member =>
+                    member with
+                    {
+                        User = password is null ? null : UserOf(source),
+                        Password = password,
+                    }
+                )
+            )
+        );
+        var request = new AuthorizeMoveRequest
+        {
+            Tenant = source.Tenant,
+            KeyHash = key is null ? ByteString.Empty : ReplicationKeys.Hash(key),
+        };
+        return (
+            await members.CallAsync(
+                (channel, call) =>
+                    new ReplicationServiceClient(channel).AuthorizeMoveAsync(request, call).ResponseAsync,
+                AuthorizeTimeout,
+                expected: null,
+                canceled
+            )
+        )!;
+    }
 
-    static bool IsClientUrl(string url) =>
-        Uri.TryCreate(url, UriKind.Absolute, out var uri)
-        && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/" };
+    static string PasswordFileOf(string tenant) => $"{tenant.Replace('/', '_')}.password";
 
-    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,63}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex FileName();
+    static string UserOf(Source source) => source.Files.GetValueOrDefault("username")?.ToStringUtf8().Trim() ?? "root";
+
+    IChangeSource OpenSite(string name) =>
+        TryOpen(() => OpenCluster(sites!.Urls[name], credentials!, tenant: "", tenantId: 0));
+
+    static ClusterSource OpenCluster(IEnumerable<string> urls, string files, string tenant, uint tenantId) =>
+        new(Connect(urls, files, member => member), tenant, () => ReplicationKeys.Headers(files, tenantId));
+
+    EtcdSource OpenEtcd(Source source, string tenant, SourceDirectory files)
+    {
+        var password = credentials is null ? null : Path.Combine(credentials, PasswordFileOf(tenant));
+        var members = Connect(source.Urls, files.Credentials, member =>
+            File.Exists(password) ? member with { User = UserOf(source), PasswordFile = password } : member
+        );
+        return new EtcdSource(new(members), Path.Combine(files.Scratch, "snapshot.db"), isMigration: false);
+    }
+
+    static List<MemberClient> Connect(
+        IEnumerable<string> urls,
+        string files,
+        Func<MemberOptions, MemberOptions> withUser
+    ) => [.. urls.Select(url => new MemberClient(withUser(SourceDirectory.MemberAt(url, files))))];
+
+    static IChangeSource TryOpen(Func<IChangeSource> open)
+    {
+        try
+        {
+            return Opening(open);
+        }
+        catch (ReplicationException failure)
+        {
+            return new UnusableSource(failure);
+        }
+    }
+
+    static T Opening<T>(Func<T> open)
+    {
+        try
+        {
+            return open();
+        }
+        catch (Exception e) when (e is ClientException or IOException or UnauthorizedAccessException)
+        {
+            throw new ReplicationException(ProblemReason.AccessDenied, $"cannot open the source: {e.Message}", e);
+        }
+    }
 }

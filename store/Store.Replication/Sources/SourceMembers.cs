@@ -1,11 +1,16 @@
 using Grpc.Core;
 using Store.Client;
 using Store.Protocol.Replication;
+using Store.Replication.Following;
 
 namespace Store.Replication.Sources;
 
-/// <summary>The members of a source cluster. A call is repeated on the other members if one is unreachable.</summary>
-sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
+/// <summary>
+/// The members of a source cluster. A failed call is repeated on the others, because one member's error, such as a
+/// wrong certificate, is not the cluster's.
+/// </summary>
+/// <param name="keyAdvice">The remedy for a rejected key, or <c>null</c> if the caller is a user.</param>
+sealed class SourceMembers(IReadOnlyList<MemberClient> members, string? keyAdvice = null) : IDisposable
 {
     volatile int current;
 
@@ -22,6 +27,7 @@ sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
     )
         where T : class
     {
+        ReplicationException? reported = null;
         for (var (index, remaining) = (current, members.Count - 1); ; remaining--)
         {
             var member = members[index];
@@ -41,9 +47,14 @@ sealed class SourceMembers(IReadOnlyList<MemberClient> members) : IDisposable
                 cancellationToken.ThrowIfCancellationRequested();
                 if (expected is not null && SourceErrors.CodeOf(e) == expected)
                     return null;
-                var explained = SourceErrors.Explain(e, member.Options);
-                if (remaining == 0 || explained.Problem.Reason != ProblemReason.SourceUnreachable)
+                var explained = SourceErrors.Explain(e, member.Options, keyAdvice);
+                if (explained.IsOutdated)
                     throw explained;
+                // A member that responds shows that the cluster is not lost.
+                if (reported is null or { Problem.Reason: ProblemReason.SourceUnreachable })
+                    reported = explained;
+                if (remaining == 0)
+                    throw reported;
                 current = index = (index + 1) % members.Count;
             }
         }

@@ -6,7 +6,7 @@ namespace Store.Replication.Sources;
 /// <summary>Replaces a source that cannot be opened, and fails every call with the reason.</summary>
 sealed class UnusableSource(ReplicationException reason) : IChangeSource
 {
-    public Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken) => throw reason;
+    public Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken) => throw reason;
 
     public IAsyncEnumerable<ChangeBatch> CopyAsync(SourceIdentity identity, CancellationToken cancellationToken) =>
         throw reason;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.State;
 using Store.State.Auth;
 
 namespace Store.Rpc.Calls;
@@ -22,6 +23,13 @@ public sealed class AccessRule
     /// Returns the permission to check for each request message, or <c>null</c> if the message requires no permission.
     /// </summary>
     public Func<IMessage, RequiredAccess?>? PerRequest { get; private init; }
+
+    /// <summary>Identifies a caller that is not a user. It applies even while authentication is disabled.</summary>
+    public Func<RpcCall, ValueTask<StoreError>>? AuthenticateLink { get; private init; }
+
+    /// <summary>Allows only other clusters to call the method. Users, including root, are not allowed.</summary>
+    public static AccessRule ForLinks(Func<RpcCall, ValueTask<StoreError>> authenticate) =>
+        new() { AuthenticateLink = authenticate };
 
     public static AccessRule Require(RequiredAccess access) => new() { PerCall = access };
 

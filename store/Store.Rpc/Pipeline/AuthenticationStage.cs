@@ -1,3 +1,4 @@
+using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.State;
@@ -9,7 +10,9 @@ namespace Store.Rpc.Pipeline;
 sealed class AuthenticationStage(AccessControl access) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call) =>
-        access.SetupRejection(call.Http) is { } rejection ? new(rejection) : OnRequestAsync(call);
+        call.Method.Access.AuthenticateLink is not null ? AuthenticateLinkAsync(call)
+        : access.SetupRejection(call.Http) is { } rejection ? new(rejection)
+        : OnRequestAsync(call);
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
@@ -25,7 +28,21 @@ sealed class AuthenticationStage(AccessControl access) : RpcStage
     static bool NeedsCaller(RpcCall call) =>
         call.Method.IsDuplex
             ? call.Method.RequiredAccessOf(call.Request) is not null
-            : call.Request is not null && call.Method.Access != AccessRule.Public;
+            : call.Request is not null
+                && call.Method.Access != AccessRule.Public
+                && call.Method.Access.AuthenticateLink is null;
+
+    static async ValueTask<RpcResult> AuthenticateLinkAsync(RpcCall call)
+    {
+        var error = call.Connection?.PinnedTenant is null
+            ? await call.Method.Access.AuthenticateLink!(call)
+            : StoreError.PermissionDenied;
+        if (error != StoreError.None)
+            return error;
+        call.Connection?.Activity.AwaitsLogin = false;
+        AuditedCall.From(call.Http)?.IsAuthorized = true;
+        return default;
+    }
 
     async ValueTask<RpcResult> AuthenticateAsync(RpcCall call)
     {

@@ -21,6 +21,9 @@ namespace Store.Rpc.Pipeline;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and streams may hold its token.")]
 sealed class RoleStage : RpcStage
 {
+    /// <summary>Longer than the default wait at startup. It ends the requests of a member without a leader.</summary>
+    static readonly TimeSpan MaxStartupWait = TimeSpan.FromSeconds(15);
+
     static readonly FrozenSet<string> KeyServices =
     [
         KV.Descriptor.FullName,
@@ -30,15 +33,17 @@ sealed class RoleStage : RpcStage
         Election.Descriptor.FullName,
     ];
 
+    /// <summary>The services whose writes may be needed to start, and do not change the replicated data.</summary>
+    static readonly FrozenSet<string> SiteServices = [Cluster.Descriptor.FullName, Maintenance.Descriptor.FullName];
+
     readonly INode node;
-    readonly bool hasStandbyFlag;
+    readonly MemberRole role;
     CancellationTokenSource historyEnded = new();
 
-    /// <param name="hasStandbyFlag">Whether the member was started with <c>--standby-of</c>.</param>
-    public RoleStage(INode node, bool hasStandbyFlag)
+    public RoleStage(INode node, MemberRole role)
     {
         this.node = node;
-        this.hasStandbyFlag = hasStandbyFlag;
+        this.role = role;
         var published = node.View.Replication;
         node.Published += view =>
         {
@@ -50,7 +55,7 @@ sealed class RoleStage : RpcStage
     }
 
     /// <summary>The caller's tenant is not known before it has been authenticated, which happens later.</summary>
-    KeyspaceState ClusterKeyspace => node.View.KeyspaceStateOf(tenant: 0, hasStandbyFlag);
+    KeyspaceState ClusterKeyspace => role.KeyspaceIn(node.View);
 
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
@@ -62,17 +67,8 @@ sealed class RoleStage : RpcStage
         return call.Method.IsDuplex ? OnRequestAsync(call) : default;
     }
 
-    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
-    {
-        var keyspace = ClusterKeyspace;
-        if (keyspace.ServesWrites || !ServesKeys(call))
-            return default;
-        var isLocalRead =
-            call.Request is RangeRequest { Serializable: true }
-            || call.Method.IsServedByLearners(call.Request)
-            || call.Method.Descriptor.Service == Watch.Descriptor;
-        return new(isLocalRead ? keyspace.LocalReads : keyspace.Writes);
-    }
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call) =>
+        Check(call) is var error && error == StoreError.ClusterWaiting ? CheckAfterStartupAsync(call) : new(error);
 
     /// <summary>A watch stream survives a rejected request, so it must be ended explicitly.</summary>
     public override void OnRequestChecked(RpcCall call, RpcResult result)
@@ -96,6 +92,8 @@ sealed class RoleStage : RpcStage
 
     public override void OnEnd(RpcCall call)
     {
+        if (IsServedByAnotherCluster(call.Stream?.EndReason ?? call.Error))
+            NamePrimary(call);
         if (
             call.Status.StatusCode == Grpc.Core.StatusCode.Unavailable
             && ((!ClusterKeyspace.ServesWrites && ServesKeys(call)) || HasMoved(call))
@@ -103,10 +101,57 @@ sealed class RoleStage : RpcStage
             call.Connection?.RequestClose("another cluster serves the client's requests");
     }
 
+    StoreError Check(RpcCall call)
+    {
+        var keyspace = ClusterKeyspace;
+        if (keyspace.ServesWrites)
+            return StoreError.None;
+        // The state machine checks the other writes, but it cannot know that this member is still starting.
+        if (!ServesKeys(call))
+            return role.IsUnconfirmed(node.View) && WritesData(call.Method) ? keyspace.Writes : StoreError.None;
+        var isLocalRead =
+            call.Request is RangeRequest { Serializable: true }
+            || call.Method.IsServedByLearners(call.Request)
+            || call.Method.Descriptor.Service == Watch.Descriptor;
+        return isLocalRead ? keyspace.LocalReads : keyspace.Writes;
+    }
+
+    /// <summary>
+    /// etcd's clients do not retry writes, so a rejection during each restart would reach applications.
+    /// </summary>
+    async ValueTask<RpcResult> CheckAfterStartupAsync(RpcCall call)
+    {
+        await role
+            .Started.WaitAsync(MaxStartupWait, call.Aborted)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Check(call);
+    }
+
+    /// <summary>A tenant's own endpoint does not reveal the addresses of the sites.</summary>
+    void NamePrimary(RpcCall call)
+    {
+        var view = node.View;
+        if (call.Connection?.PinnedTenant is null && string.Join(',', role.PrimaryUrls(view)) is { Length: > 0 } urls)
+            call.Status = new(
+                call.Status.StatusCode,
+                $"{call.Status.Detail} (the last known primary is site {view.Replication.Latest!.Site} at {urls})"
+            );
+    }
+
+    /// <summary>A login is a public write, which an administrator needs in order to read the status.</summary>
+    static bool WritesData(RpcMethod method) =>
+        method.Has(MethodTraits.Writes)
+        && method.Access != AccessRule.Public
+        && !SiteServices.Contains(method.Descriptor.Service.FullName);
+
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);
 
     static bool IsServedByAnotherCluster(StoreError error) =>
-        error is StoreError.NotPrimary or StoreError.StandbyCopying or StoreError.ClusterFenced;
+        error
+            is StoreError.NotPrimary
+                or StoreError.StandbyCopying
+                or StoreError.ClusterFenced
+                or StoreError.ClusterWaiting;
 
     bool HasMoved(RpcCall call) =>
         call.Tenant is { } tenant && node.View.Auth.Tenants.Find(tenant.Id)?.State == TenantState.Moved;

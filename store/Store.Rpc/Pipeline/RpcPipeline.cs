@@ -23,8 +23,7 @@ public sealed record PipelineOptions(
     CancellationToken Stopping
 )
 {
-    /// <summary>Whether the member was started with <c>--standby-of</c>.</summary>
-    public bool HasStandbyFlag { get; init; }
+    public MemberRole Role { get; init; } = MemberRole.WithoutSites;
 }
 
 /// <summary>
@@ -49,7 +48,7 @@ public sealed class RpcPipeline(
         new FlowControlStage(node, flow),
         new DecodingStage(),
         new PreconditionStage(node, flow.Scheduler.Scans, leaderLoss, options.Stopping),
-        new RoleStage(node, options.HasStandbyFlag),
+        new RoleStage(node, options.Role),
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),
         new AuthorizationStage(access, options.MaxRequestBytes),

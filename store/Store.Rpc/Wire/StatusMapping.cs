@@ -387,14 +387,21 @@ public static class StatusMapping
             )
         },
         {
+            StoreError.ClusterWaiting,
+            EtcdStatus(
+                StatusCode.Unavailable,
+                "this cluster is waiting for its other sites: see 'store standby status'"
+            )
+        },
+        {
             StoreError.LinkNotFound,
-            EtcdStatus(StatusCode.FailedPrecondition, "the cluster or tenant does not follow a source")
+            EtcdStatus(StatusCode.FailedPrecondition, "the cluster has no sites, or the tenant is not moving")
         },
         {
             StoreError.LinkBusy,
             EtcdStatus(
                 StatusCode.FailedPrecondition,
-                "the link is in use: wait until a cancellation has ended, and promote a standby before you detach it"
+                "the link is in use: wait for its copy or cancellation, and promote a standby before you detach it"
             )
         },
         {

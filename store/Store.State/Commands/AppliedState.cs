@@ -42,7 +42,7 @@ sealed class AppliedState
         Quota = new Quota(Store, Leases, Cluster);
         TenantQuota = new TenantQuota(Store, Leases, Auth, Usage, Quota);
         Keys = new KeyValueWriter(Store, Leases, Usage, responseLimit);
-        Compactions = new CompactionRunner(Store, Auth, Usage, Times);
+        Compactions = new CompactionRunner(Store, Auth, Usage, Times, Links);
 
         var skipper = new RevisionSkipper(Store, Auth, Links);
         Tenants = new TenantRunner(Store, Auth, Leases, Usage);
@@ -57,13 +57,15 @@ sealed class AppliedState
         var restores = new RestoreRunner(Store, Auth, Quota, TenantQuota);
         Slices = new SliceRunner(batch, Store, Leases, Keys, restores, slicedRevision.Continue, responseLimit);
 
-        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices);
         ReplicatedLeases = leases;
         var failover = new FailoverRunner(Store, Auth, Tenants, TenantOperations, skipper);
-        Epochs = new EpochRunner(Store, Cluster, Links, leases, failover);
-        Fences = new FenceRunner(Store, Auth, Cluster, Links, leases);
-        LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Cluster, Links, TenantOperations, definitions, Fences);
-        LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Epochs);
+        Epochs = new EpochRunner(Store, Links, leases, failover);
+        Sites = new SiteRunner(Store, Auth, Links, Epochs);
+        Copies = new CopyRunner(engine, batch, Cluster, Links, Epochs);
+        var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices, Copies);
+        Fences = new FenceRunner(Store, Auth, Links, leases);
+        LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Links, TenantOperations, definitions, Fences);
+        LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Copies, Epochs);
     }
 
     public AuthTable Auth { get; }
@@ -99,6 +101,10 @@ sealed class AppliedState
     public LeaseReplicator ReplicatedLeases { get; }
 
     public EpochRunner Epochs { get; }
+
+    public SiteRunner Sites { get; }
+
+    public CopyRunner Copies { get; }
 
     public FenceRunner Fences { get; }
 

@@ -32,6 +32,9 @@ static class ClusterCommands
             Report(Operation.DiskSpace, isLeaderOnly: false, SetDiskSpace),
             Report(Operation.ClusterVersion, isLeaderOnly: true, SetVersion),
             Report(Operation.Incarnation, isLeaderOnly: true, SetIncarnation),
+            Report(Operation.Recovery, isLeaderOnly: true, (state, command) =>
+                state.Epochs.Repair(command.Recovery, Protocol.Replication.EpochCause.Recovery)
+            ),
             Report(Operation.Divergence, isLeaderOnly: true, SetDivergence),
             Report(Operation.RevisionTime, isLeaderOnly: true, AddRevisionTime),
         ];
@@ -80,8 +83,11 @@ static class ClusterCommands
     static void SetVersion(AppliedState state, Command command) =>
         state.Cluster.SetVersion(command.ClusterVersion.Version);
 
-    static void SetIncarnation(AppliedState state, Command command) =>
+    static void SetIncarnation(AppliedState state, Command command)
+    {
         state.Cluster.SetIncarnation(command.Incarnation.Value);
+        state.Epochs.Identify(command.Incarnation);
+    }
 
     static void SetDivergence(AppliedState state, Command command) => state.Cluster.SetCondition(command.Divergence);
 

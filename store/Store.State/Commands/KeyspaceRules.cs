@@ -44,7 +44,5 @@ static class KeyspaceRules
 
     /// <summary>An administrator can secure a new standby before its source's users have been copied.</summary>
     public static StoreError ServesWritesOrIsNewStandby(AppliedState state, Command command) =>
-        state.Links.View.IsCopying && MoveRules.IsEmpty(state.Store.Revision, state.Auth.View, state.Links.View)
-            ? StoreError.None
-            : ServesWrites(state, command);
+        state.Links.View is { IsCopying: true, Epochs: [] } ? StoreError.None : ServesWrites(state, command);
 }

@@ -24,7 +24,8 @@ static class LinkCommands
                 IsLeaderOnly = false,
                 Validate = AlwaysValid,
                 IsWellFormed = AlwaysWellFormed,
-                Footprint = (_, command) => FootprintOf(command.Replication.Step),
+                Footprint = (_, command) =>
+                    command.Replication.Retain is null ? FootprintOf(command.Replication.Step) : Footprint.None,
                 IsAllowedWhenCorrupt = false,
                 // These commands are what changes the state of a keyspace, so each checks the state that it needs.
                 Keyspace = KeyspaceRules.AnyState,
@@ -58,7 +59,12 @@ static class LinkCommands
             Kind.Step => state.LinkSteps.Step(link.Step, command, index),
             Kind.Fence => state.Fences.Fence(link.Fence, index),
             Kind.Unfence => state.Fences.Unfence(link.Unfence),
-            Kind.FailOver => state.Epochs.FailOver(link.FailOver, index),
+            Kind.FailOver => state.Epochs.Fork(link.FailOver, index),
+            Kind.Join => state.Sites.Join(link.Join),
+            Kind.Supersede => state.Sites.Supersede(link.Supersede.Epochs),
+            Kind.Rollback => state.Sites.RollBack(link.Rollback),
+            Kind.Retain => state.Sites.Retain(link.Retain),
+            Kind.Authorize => state.Fences.Authorize(link.Authorize),
             _ => StoreError.UnknownMethod,
         };
         return new(error, new FenceResponse { Header = state.Header() })
@@ -82,5 +88,5 @@ static class LinkCommands
             : Footprint.CompleteState;
 
     static bool HasChanges([NotNullWhen(true)] LinkStep? step) =>
-        step is { Batch.Changes.IsEmpty: false } or { Fragment: not null };
+        step is { Batch.Changes.IsEmpty: false } or { Fragment: not null } or { Install: true };
 }

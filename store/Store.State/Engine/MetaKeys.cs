@@ -70,7 +70,8 @@ public static class MetaKeys
         LinkKind = 31,
         LinkPositionKind = 32,
         FragmentKind = 33,
-        SliceTicketKind = 34;
+        SliceTicketKind = 34,
+        StagedBatchKind = 35;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -84,6 +85,7 @@ public static class MetaKeys
     public static readonly byte[] RemovedTenants = [RemovedTenantKind];
     public static readonly byte[] Links = [LinkKind];
     public static readonly byte[] Fragments = [FragmentKind];
+    public static readonly byte[] StagedBatches = [StagedBatchKind];
     public static readonly byte[] SliceTickets = [SliceTicketKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
@@ -124,6 +126,8 @@ public static class MetaKeys
     public static byte[] Link(uint tenant) => CreateKey(LinkKind, tenant);
 
     public static byte[] SliceTicket(ulong id) => CreateKey(SliceTicketKind, id);
+
+    public static byte[] StagedBatch(uint index) => CreateKey(StagedBatchKind, index);
 
     public static byte[] LinkPosition(uint tenant) => CreateKey(LinkPositionKind, tenant);
 

@@ -1,3 +1,6 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
 using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -33,6 +36,9 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// Whether the rows were filtered by <see cref="BackendRange"/>. A partial state can be read but not compacted.
     /// </summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>Whether the backend was salvaged, so that any of its revisions may lack changes.</summary>
+    public bool IsSalvaged { get; init; }
 
     /// <summary>
     /// The default options, which bump the revision by one billion and mark it as compacted. A restored cluster must
@@ -80,7 +86,7 @@ public sealed class StateRestore
     readonly TenantRestore tenants;
     readonly AppliedBatch batch = new();
     readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
-    IEnumerable<Protocol.Replicated.RevisionGap> gaps = [];
+    ReplicationRecord lineage = new();
     long compacted;
     long latest = StateMetadata.New.Revision;
     long rows;
@@ -104,7 +110,7 @@ public sealed class StateRestore
         var restore = new StateRestore(engine, tenants)
         {
             compacted = compacted,
-            gaps = BackendRows.Replication(read).Gaps,
+            lineage = BackendRows.Replication(read),
         };
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
             restore.Add(id, tombstone, value.Span, options);
@@ -153,7 +159,7 @@ public sealed class StateRestore
         var previous = Math.Max(latest, compacted);
         if (options.MarkCompacted || id.Main.Value <= compacted || id.Main.Value == latest)
             return;
-        foreach (var gap in gaps)
+        foreach (var gap in lineage.Gaps)
             if (gap.After <= previous && previous < gap.Last)
                 previous = gap.Last;
         if (id.Main.Value > previous + 1 || id.Sub != 0 || isMissing)
@@ -218,6 +224,7 @@ public sealed class StateRestore
                     + $" {highest}"
             );
         var revision = floor + options.BumpRevision;
+        AddEpoch(options, snapshot, revision);
         if (options.MarkCompacted)
             compacted = revision;
         // See MvccStore.DiscountHistory.
@@ -238,6 +245,27 @@ public sealed class StateRestore
         );
         Write();
         return new(new(revision), new(snapshot), rows, 0, 0);
+    }
+
+    /// <summary>
+    /// Continues the epochs of a cluster that had sites, so that they can compare their data with the restored data.
+    /// Any other cluster gets a new identity.
+    /// </summary>
+    void AddEpoch(RestoreOptions options, long snapshot, long revision)
+    {
+        IEnumerable<Epoch> earlier = lineage.Epochs.Any(epoch => epoch.Rank is not null) ? lineage.Epochs : [];
+        // A migration from etcd continues its history.
+        if (!earlier.Any() && revision == snapshot)
+            return;
+        var restored = new Epoch
+        {
+            Number = earlier.LastOrDefault()?.Number ?? 0,
+            Cause = options.IsSalvaged ? EpochCause.Salvage : EpochCause.Restore,
+            StartRevision = options.IsSalvaged || tenants.Rollbacks > 0 ? Revision.Initial.Value : snapshot,
+            InitialRevision = revision,
+        };
+        var record = new ReplicationRecord { Epochs = { earlier, restored } };
+        batch.Put(Table.Meta, MetaKeys.Replication, record.ToByteArray());
     }
 
     void Write()

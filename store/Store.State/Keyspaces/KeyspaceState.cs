@@ -29,31 +29,19 @@ public readonly record struct KeyspaceState(StoreError Writes, StoreError LocalR
     /// and the leader's jobs all use it. The cluster's state takes precedence over a tenant's.
     /// </summary>
     /// <param name="tenant">A tenant ID, or 0 for the cluster.</param>
-    /// <param name="hasStandbyFlag">
-    /// Whether the member was started with <c>--standby-of</c>. Such a member serves nothing until its cluster follows
-    /// a source or has been promoted, even if it has data of its own. The state machine cannot consider the flag,
-    /// because it may differ between members.
-    /// </param>
-    internal static KeyspaceState Of(
-        ReplicationView links,
-        TenantDirectory tenants,
-        uint tenant,
-        bool hasStandbyFlag = false
-    )
+    internal static KeyspaceState Of(ReplicationView links, TenantDirectory tenants, uint tenant)
     {
-        var cluster = OfCluster(links, hasStandbyFlag);
+        var cluster = OfCluster(links);
         return tenant == 0 ? cluster : cluster.Then(OfTenant(tenants.Find(tenant)));
     }
 
-    internal static KeyspaceState OfCluster(ReplicationView links, bool hasStandbyFlag = false) =>
+    internal static KeyspaceState OfCluster(ReplicationView links) =>
         links.Role switch
         {
             ClusterRole.Fenced => Rejecting(StoreError.ClusterFenced),
             ClusterRole.Standby when links.IsCopying => Rejecting(StoreError.StandbyCopying),
             ClusterRole.Standby => Rejecting(StoreError.NotPrimary) with { LocalReads = StoreError.None },
-            _ when hasStandbyFlag && links.Cluster is not { Link.WasPromoted: true } => Rejecting(
-                StoreError.NotPrimary
-            ),
+            ClusterRole.Waiting => Rejecting(StoreError.ClusterWaiting),
             _ => Serving,
         };
 

@@ -48,6 +48,29 @@ sealed class ReplicationTable(AppliedBatch batch)
         View = new(View.Record, View.Links.SetItem(link.Tenant, link));
     }
 
+    /// <summary>Saves a link, and invalidates the steps that were planned with its previous state.</summary>
+    public void Interrupt(LinkState link) => Save(link with { Sequence = link.Sequence + 1 });
+
+    /// <summary>Replaces a site's slot, or removes it if the new one has no revision.</summary>
+    public void SetSlot(Slot slot)
+    {
+        RemoveSlots(each => each.Site == slot.Site);
+        if (slot.HasRevision)
+            Change(record => record.Slots.Add(slot));
+    }
+
+    public void RemoveSlots(Func<Slot, bool> isRemoved)
+    {
+        foreach (var slot in View.Record.Slots.Where(isRemoved))
+            Change(record => record.Slots.Remove(slot));
+    }
+
+    public void RemoveStagedBatches()
+    {
+        if (View.Cluster is { Link.Copy.IsStaged: true })
+            batch.Writes.DeleteRange(Table.Meta, MetaKeys.StagedBatches, MetaKeys.EndOf(MetaKeys.StagedBatches));
+    }
+
     public void Remove(uint tenant)
     {
         RemoveFragments(tenant);

@@ -1,13 +1,12 @@
 using Store.Protocol.Replication;
 using Store.State.EtcdFormat;
-using Store.State.Membership;
 using Store.State.Mvcc;
 
 namespace Store.State.Links;
 
 /// <summary>
-/// Converts the buckets of an etcd backend to batches. Every kind of source copies through this class: a live state, an
-/// etcd snapshot, and a full or incremental backup. Invalid data causes a <see cref="BackendFormatException"/>.
+/// Converts the buckets of an etcd backend to batches. Every kind of source copies through this class: a live state and
+/// an etcd snapshot. Invalid data causes a <see cref="BackendFormatException"/>.
 /// </summary>
 public static class BackendChanges
 {
@@ -16,23 +15,18 @@ public static class BackendChanges
     /// <summary>Returns the batches of a whole backend. Only the last has its revision set.</summary>
     /// <param name="read">Returns the pairs of a bucket in order, or nothing if the bucket does not exist.</param>
     /// <param name="auth">The users, roles and tenants for the first batch, if they are replicated.</param>
-    /// <param name="after">For an incremental backup, the last revision that the target already has.</param>
-    public static IEnumerable<ChangeBatch> Read(
-        Func<string, IEnumerable<BackendPair>> read,
-        AuthState? auth,
-        long after = 0
-    )
+    public static IEnumerable<ChangeBatch> Read(Func<string, IEnumerable<BackendPair>> read, AuthState? auth)
     {
         var leases = read(BackendKeys.Lease).Select(pair => ChangeReader.Of(BackendRows.Lease(pair))).ToList();
         yield return new() { Auth = auth, Leases = { leases } };
         var changes = new ChangeCodec();
-        var latest = Math.Max(after, Revision.Initial.Value);
+        var latest = Revision.Initial.Value;
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
         {
             if (id.Main.Value > latest && changes.Bytes >= BatchBytes)
                 yield return new() { Changes = changes.Take() };
             latest = Math.Max(latest, id.Main.Value);
-            if (id.Main.Value > after && !value.IsEmpty)
+            if (!value.IsEmpty)
                 changes.Add(new(id, tombstone, value));
         }
         var compacted = BackendRows.Meta(read(BackendKeys.Meta)).Compacted;
@@ -44,8 +38,7 @@ public static class BackendChanges
             Leases = { leases },
             HasAllLeases = true,
             CompactionPoints = { points },
-            // Only a full backend omits the history below its compacted revision.
-            HistoryFloors = { after == 0 ? points : [] },
+            HistoryFloors = { points },
         };
     }
 
@@ -58,16 +51,4 @@ public static class BackendChanges
         state.Tenants.Add(bucket.Tenants);
         return state;
     }
-
-    /// <summary>Returns the epochs of the cluster that a backend was taken from. etcd's backends have none.</summary>
-    public static IReadOnlyList<Epoch> EpochsOf(Func<string, IEnumerable<BackendPair>> read) =>
-        BackendRows.Replication(read).Epochs is { Count: > 0 } epochs
-            ? epochs
-            :
-            [
-                .. Incarnations
-                    .Decode(BackendRows.Meta(read(BackendKeys.Meta)).Incarnations)
-                    .Take(1)
-                    .Select(incarnation => new Epoch { Id = incarnation }),
-            ];
 }

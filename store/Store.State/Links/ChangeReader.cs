@@ -26,34 +26,34 @@ public sealed class ChangeReader
     Keyspace Keyspace => tenant?.Keyspace ?? Keyspace.Whole;
 
     /// <summary>
-    /// Can return <c>StandbyCopying</c>, <c>NoLeader</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.
+    /// Describes the cluster or a tenant. The view may be incomplete. Can return <c>NoLeader</c>, and for a tenant also
+    /// <c>NotPrimary</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.
     /// </summary>
-    public static StoreError Describe(PinnedView pinned, DescribeRequest request, out SourceInfo info)
+    public static StoreError Describe(PinnedView pinned, DescribeRequest request, long nowMs, out SourceInfo info)
     {
         var view = pinned.View;
-        var tenant = view.Auth.Tenants.Find(request.Tenant);
-        info = new()
+        info = SiteExchange.Describe(view, nowMs);
+        if (request.Tenant.Length == 0)
         {
-            Role = view.Replication.Role,
-            Epochs = { Lineage.Of(view) },
-            Revision = view.Revision.Value,
-            Bytes = tenant is null ? view.LiveBytes : view.UsageOf(tenant.Id).Bytes,
-            Tenant = tenant is null ? null : AuthStates.Of(view.Auth, tenant),
-            IsSuperseded = view.Replication.IsSuperseded,
-            Incarnation = view.Cluster.Incarnation,
-        };
-        if (ChecksumOf(pinned, request.ChecksumRevision) is { } checksum)
-            info.Checksum = checksum;
-        return view.Replication.IsCopying ? StoreError.StandbyCopying
-            : info.Epochs.Count == 0 ? StoreError.NoLeader
-            : request.Tenant.Length > 0 && tenant is null ? StoreError.TenantNotFound
-            : tenant is { State: not (TenantState.Active or TenantState.Moved) } ? StoreError.TenantBusy
+            if (ChecksumOf(pinned, request.ChecksumRevision) is { } checksum)
+                info.Checksum = checksum;
+            return view.Replication.Cluster is null ? StoreError.NoLeader : StoreError.None;
+        }
+        // A standby may lack the tenant's last writes before its fence.
+        if (!view.Replication.OwnsEpoch)
+            return StoreError.NotPrimary;
+        if (view.Auth.Tenants.Find(request.Tenant) is not { } tenant)
+            return StoreError.TenantNotFound;
+        info.Bytes = view.UsageOf(tenant.Id).Bytes;
+        info.Tenant = AuthStates.Of(view.Auth, tenant);
+        return info.Epochs is not [.., { Id: not 0 }] ? StoreError.NoLeader
+            : tenant.State is not (TenantState.Active or TenantState.Moved) ? StoreError.TenantBusy
             : StoreError.None;
     }
 
     /// <summary>Returns the checksum of a revision, or <c>null</c> if the view may lack some of its changes.</summary>
     public static uint? ChecksumOf(PinnedView pinned, long revision) =>
-        revision > Math.Max(1, pinned.View.CompactionPoints.Highest) && revision <= pinned.View.CompleteRevision.Value
+        revision > Math.Max(1, pinned.View.HistoryFloors.Highest) && revision <= pinned.View.CompleteRevision.Value
             ? pinned.RevisionChecksum(new(revision))
             : null;
 
@@ -61,7 +61,10 @@ public sealed class ChangeReader
     public static ChangeReader? Open(PinnedView pinned, SourceIdentity? identity)
     {
         var view = pinned.View;
-        if (identity is null || view.Replication.IsCopying || Lineage.Of(view) is not [.., var epoch])
+        if (
+            identity is not { Protocol: >= LinkProtocol.Min and <= LinkProtocol.Max }
+            || view.Replication is not { OwnsEpoch: true, Epochs: [.., var epoch] }
+        )
             return null;
         var tenant = view.Auth.Tenants.Find(identity.Tenant);
         return

@@ -1,55 +1,97 @@
+using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft;
 using Store.State.Keyspaces;
-using Store.State.Membership;
 using Store.State.Mvcc;
 
 namespace Store.State.Links;
 
-/// <summary>Changes the cluster's epochs, when it is promoted or takes over the epochs of its source.</summary>
-sealed class EpochRunner(
-    MvccStore store,
-    ClusterTable cluster,
-    ReplicationTable table,
-    LeaseReplicator leases,
-    FailoverRunner failover
-)
+/// <summary>Changes the cluster's epochs, when it is created, repaired or promoted, or follows another site.</summary>
+sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicator leases, FailoverRunner failover)
 {
-    /// <summary>Promotes the cluster without the source's consent.</summary>
-    public StoreError FailOver(Epoch epoch, LogIndex index)
+    ReplicationView View => table.View;
+
+    /// <summary>
+    /// Names the epoch of a new or restored cluster. A restore cannot choose a random ID, because it runs separately
+    /// for each member.
+    /// </summary>
+    public void Identify(ClusterIncarnation incarnation)
     {
-        if (table.View.Role == ClusterRole.Primary || table.View.IsCopying)
-            return KeyspaceState.OfCluster(table.View).Writes;
-        var sourceRevision = table.View.Cluster?.Progress.SourceRevision ?? 0;
-        Start(new Epoch(epoch) { Forced = true });
-        failover.FailOver(sourceRevision, index);
+        if (View is not ({ Cluster: null, Epochs: [] or [.., { Id: 0 }] }))
+            return;
+        table.Change(record =>
+        {
+            if (record.Epochs.Count == 0)
+                record.Epochs.Add(new Epoch());
+            record.Epochs[^1].Id = incarnation.Value;
+            record.Epochs[^1].PromotedTimeMs = incarnation.TimeMs;
+        });
+    }
+
+    /// <summary>
+    /// Accounts for a lost end of the log, which may have contained writes, a fence or a promotion. A standby therefore
+    /// abandons its switchover without lifting the fence. Any other cluster starts an epoch without a rank.
+    /// </summary>
+    public void Repair(Epoch epoch, EpochCause cause)
+    {
+        // Attempts are numbered by log indexes, which are now reused.
+        if (View.Cluster is { } link)
+            table.Interrupt(
+                link.WithoutSwitchover("this cluster was recovered").With(changed => changed.Id = epoch.Id)
+            );
+        if (View is not { Epochs: [.., { Id: not 0 } last], Cluster: null or { Link.Stage: LinkStage.Monitoring } })
+            return;
+        var repaired = new Epoch(epoch)
+        {
+            Number = last.Number,
+            Cause = cause,
+            StartRevision = store.Revision,
+            InitialRevision = store.Revision,
+        };
+        table.Change(record =>
+        {
+            record.Epochs.Add(repaired);
+            record.Fence = null;
+        });
+    }
+
+    /// <summary>Promotes the cluster without the consent of a primary.</summary>
+    public StoreError Fork(Fork fork, LogIndex index)
+    {
+        if (View is not { Role: not ClusterRole.Primary, Cluster: { } link })
+            return StoreError.None;
+        if (View is { IsCopying: true, Epochs.Count: > 0 })
+            return StoreError.StandbyCopying;
+        if (fork.Epoch is null || fork.AfterEpoch != (View.Latest?.Id ?? 0))
+            return StoreError.LinkChanged;
+        var epoch = Next(link, fork.Epoch);
+        epoch.Cause = View.Epochs switch
+        {
+            [] => EpochCause.Creation,
+            [.., { Rank: null } repair] => repair.Cause,
+            _ => EpochCause.Failover,
+        };
+        epoch.Rank = Ranks.OfFork(epoch, revision: 0);
+        if (View.Latest is { } latest)
+        {
+            long[] known = [store.Revision, link.Progress.SourceRevision, latest.InitialRevision, fork.KnownRevision];
+            failover.FailOver(Ranks.ForkRevision(known.Max(), latest.Rank, epoch.PromotedTimeMs), index);
+            epoch.Rank.ForkRevision = store.Revision;
+        }
+        Start(link, epoch);
         return StoreError.None;
     }
 
-    /// <summary>Makes the cluster the primary of a new epoch.</summary>
-    public void Start(Epoch epoch)
+    /// <summary>Promotes a cluster that has fenced its source and has all of its writes.</summary>
+    public void SwitchOver(LinkState link, Epoch proposed)
     {
-        var link = table.View.Cluster;
-        var earlier = EpochsToContinue();
-        var started = new Epoch(epoch)
-        {
-            Number = (ulong)earlier.Count,
-            StartRevision = store.Revision,
-            StartRevisionTimeMs = link?.Progress.RevisionTimeMs ?? 0,
-        };
-        SetEpochs([.. earlier, started]);
-        if (link is not null)
-        {
-            var promoted = new Link
-            {
-                Id = link.Link.Id,
-                Source = link.Link.Source,
-                WasPromoted = true,
-            };
-            table.Save(LinkState.New(tenant: 0, promoted) with { Sequence = link.Sequence + 1 });
-            table.RemoveFragments(tenant: 0);
-        }
-        leases.Release(tenant: 0);
+        var epoch = Next(link, proposed);
+        epoch.Cause = EpochCause.Switchover;
+        epoch.Rank = View.Latest?.Rank is { } rank ? new Rank(rank) { Switchovers = rank.Switchovers + 1 } : null;
+        Start(link, epoch);
+        // A migration has no further use for its link.
+        if (link.Link.Site.Length == 0)
+            table.Remove(tenant: 0);
     }
 
     /// <summary>
@@ -59,21 +101,16 @@ sealed class EpochRunner(
     public void CopyFrom(SourceInfo source)
     {
         SetEpochs(source.Epochs);
-        foreach (var tenant in table.View.Links.Keys.Where(tenant => tenant != 0))
+        table.Change(record => record.Slots.Clear());
+        foreach (var tenant in View.Links.Keys.Where(tenant => tenant != 0))
             table.Remove(tenant);
     }
 
-    /// <summary>Follows a source with newer epochs from the current revision, without a copy.</summary>
+    /// <summary>Follows a source with other epochs from the current revision, without a copy.</summary>
     public StoreError Adopt(LinkState link, SourceInfo source)
     {
-        var epochs = Lineage.Of(table.View, cluster.View);
-        if (
-            table.View.Role == ClusterRole.Primary
-            || Lineage.Compare(epochs, source.Epochs) != LineageRelation.Newer
-            || Lineage.Fork(epochs, source.Epochs) < store.Revision
-        )
+        if (View.OwnsEpoch || Lineage.CommonRevision(View.Epochs, source.Epochs) < store.Revision)
             return StoreError.LinkChanged;
-        CopyFrom(source);
         var progress = new LinkProgress(link.Progress)
         {
             Revision = store.Revision,
@@ -82,41 +119,41 @@ sealed class EpochRunner(
         };
         if (link.Link.Stage == LinkStage.Monitoring)
         {
-            var next = source.Epochs[epochs.Count];
+            var next = source.Epochs.ElementAtOrDefault(View.Epochs.Count) ?? source.Epochs[^1];
             progress.RevisionTimeMs = next.StartRevisionTimeMs;
             progress.SyncedTimeMs = next.PromotedTimeMs;
         }
-        table.Save(link.With(Follow) with { Progress = progress });
+        CopyFrom(source);
+        table.Save(link.With(changed => changed.Stage = LinkStage.Following) with { Progress = progress });
         return StoreError.None;
     }
 
-    static void Follow(Link link)
-    {
-        link.Stage = LinkStage.Following;
-        link.WasPromoted = false;
-        if (link is not { Intent: LinkIntent.SwitchOver, IsFencing: true })
-            return;
-        // The source was promoted by force instead of waiting for this cluster, which must not take over after all.
-        link.Intent = LinkIntent.CancelSwitchover;
-        link.SwitchoverFailure = LinkPlanner.ProblemOf(
-            ProblemReason.SourceNotReady,
-            "another promotion completed during the switchover; promote this cluster again if it should be the primary"
-        );
-    }
+    Epoch Next(LinkState link, Epoch proposed) =>
+        new(proposed)
+        {
+            Number = View.Latest?.Number + 1 ?? 0,
+            Site = link.Link.Site,
+            StartRevision = store.Revision,
+            StartRevisionTimeMs = link.Progress.RevisionTimeMs,
+        };
 
-    /// <summary>
-    /// A cluster that has switched over but not yet followed its successor continues the successor's epochs, so that
-    /// the successor accepts this promotion when it returns.
-    /// </summary>
-    IReadOnlyList<Epoch> EpochsToContinue()
+    void Start(LinkState link, Epoch epoch)
     {
-        var own = Lineage.Of(table.View, cluster.View);
-        return
-            table.View.Record.Fence?.SupersededBy is { Count: > 0 } newer
-            && Lineage.Fork(own, newer) >= store.Revision
-            && !newer.Skip(own.Count).Any(each => each.Forced)
-            ? newer
-            : own;
+        // The previous primary may be down before it can request a slot.
+        if (View.Latest is { } previous && previous.Site != epoch.Site)
+            table.SetSlot(new Slot { Site = previous.Site, Revision = epoch.StartRevision });
+        epoch.InitialRevision = store.Revision;
+        SetEpochs([.. View.Epochs, epoch]);
+        table.RemoveFragments(tenant: 0);
+        table.RemoveStagedBatches();
+        table.Interrupt(
+            link with
+            {
+                Link = new Link { Id = link.Link.Id, Site = epoch.Site },
+                Progress = new(),
+            }
+        );
+        leases.Release(tenant: 0);
     }
 
     void SetEpochs(IReadOnlyList<Epoch> epochs) =>
@@ -124,6 +161,7 @@ sealed class EpochRunner(
         {
             record.Epochs.Clear();
             record.Epochs.Add(epochs);
+            record.Successor.Clear();
             record.Fence = null;
         });
 }

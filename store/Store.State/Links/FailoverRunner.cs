@@ -1,7 +1,6 @@
 using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 using Store.State.Tenants;
@@ -22,14 +21,10 @@ sealed class FailoverRunner(
     /// Starts a history that no client has seen, after a failover. Clients may know revisions that were lost, so the
     /// revision is raised and compacted, as in a restore.
     /// </summary>
-    /// <param name="sourceRevision">
-    /// The source's revision at the last contact. It is far ahead if the source has skipped revisions itself.
-    /// </param>
-    public void FailOver(long sourceRevision, LogIndex index)
+    public void FailOver(long revision, LogIndex index)
     {
         var replicated = store.Revision;
-        var known = Math.Max(replicated, Math.Min(sourceRevision, Revision.MaxValue));
-        skipper.SkipTo(Math.Min(known + RestoreOptions.Default.BumpRevision, RevisionLimits.HighestAfter(replicated)));
+        skipper.SkipTo(Math.Min(revision, RevisionLimits.HighestAfter(replicated)));
         store.RaisePoints(RevisionMap.Uniform(store.Revision));
         foreach (var tenant in auth.View.Tenants.All)
             if (!tenant.IsFenced && tenant.LastVisible(replicated) is var visible && visible != replicated)

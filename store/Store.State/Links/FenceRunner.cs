@@ -3,7 +3,6 @@ using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State.Auth;
 using Store.State.Keyspaces;
-using Store.State.Membership;
 using Store.State.Mvcc;
 
 namespace Store.State.Links;
@@ -12,25 +11,40 @@ namespace Store.State.Links;
 /// Applies the source's side of a switchover. A fence belongs to one attempt of one target, so two targets cannot both
 /// be promoted, and a delayed request of a canceled attempt has no effect.
 /// </summary>
-sealed class FenceRunner(
-    MvccStore store,
-    AuthTable auth,
-    ClusterTable cluster,
-    ReplicationTable table,
-    LeaseReplicator leases
-)
+sealed class FenceRunner(MvccStore store, AuthTable auth, ReplicationTable table, LeaseReplicator leases)
 {
     const int MaxCanceled = 64;
 
-    IReadOnlyList<Epoch> Epochs => Lineage.Of(table.View, cluster.View);
+    /// <summary>
+    /// Several targets can copy a tenant at once, and a later one must not lock out the one that fences it.
+    /// </summary>
+    const int MaxMoveKeys = 4;
+
+    /// <summary>Lets the holder of a key read and fence a tenant.</summary>
+    public StoreError Authorize(AuthorizeMoveRequest request)
+    {
+        if (auth.View.Tenants.Find(request.Tenant) is not { } tenant)
+            return StoreError.TenantNotFound;
+        if (tenant.Record.MoveKeys.Contains(request.KeyHash))
+            return StoreError.None;
+        if (KeyspaceState.OfCluster(table.View).Writes is not StoreError.None and var error)
+            return error;
+        auth.SaveTenant(
+            tenant.With(record =>
+            {
+                if (record.MoveKeys.Count == MaxMoveKeys)
+                    record.MoveKeys.RemoveAt(0);
+                record.MoveKeys.Add(request.KeyHash);
+            })
+        );
+        return StoreError.None;
+    }
 
     public StoreError Fence(FenceRequest request, LogIndex index)
     {
-        if (request.SupersededBy.Count > 0)
-            return Supersede(request);
         if (request is not { Identity: { } identity, Attempt: { Number: > 0 } attempt })
             return StoreError.UnknownMethod;
-        if (Epochs is not [.., var epoch] || epoch.Id != identity.Epoch)
+        if (table.View.Epochs is not [.., var epoch] || epoch.Id != identity.Epoch)
             return StoreError.SourceChanged;
         if (IsCanceled(attempt))
             return StoreError.FenceRejected;
@@ -83,18 +97,9 @@ sealed class FenceRunner(
             Cancel(new(attempt) { Number = ulong.MaxValue });
     }
 
-    StoreError Supersede(FenceRequest request)
-    {
-        if (Lineage.Compare(Epochs, request.SupersededBy) != LineageRelation.Newer)
-            return StoreError.FenceRejected;
-        if (table.View.Role != ClusterRole.Standby)
-            table.Change(record => record.Fence = new() { SupersededBy = { request.SupersededBy } });
-        return StoreError.None;
-    }
-
     StoreError FenceCluster(FenceRequest request)
     {
-        if (table.View.Role != ClusterRole.Primary)
+        if (table.View is not { Role: ClusterRole.Primary, Cluster: not null })
             return IsFencedFor(request.Attempt) ? StoreError.None : StoreError.FenceRejected;
         table.Change(record => record.Fence = request);
         return StoreError.None;
@@ -138,8 +143,7 @@ sealed class FenceRunner(
         return true;
     }
 
-    bool IsFencedFor(Attempt attempt) =>
-        table.View.Role == ClusterRole.Fenced && table.View.Record.Fence.Attempt?.Link == attempt.Link;
+    bool IsFencedFor(Attempt attempt) => table.View.Record.Fence?.Attempt.Link == attempt.Link;
 
     static bool IsFencedFor(Tenant tenant, Attempt attempt) =>
         tenant.State == TenantState.Moved && tenant.Record.Operation.Token == TokenOf(attempt);

@@ -1,50 +1,22 @@
 using Store.Protocol.Replication;
-using Store.State.Keyspaces;
-using Store.State.Membership;
-using Store.State.Views;
+using Store.State.Mvcc;
 
 namespace Store.State.Links;
-
-/// <summary>How the epochs of another cluster relate to this cluster's.</summary>
-public enum LineageRelation
-{
-    /// <summary>The clusters have no history in common.</summary>
-    Unrelated,
-    Same,
-
-    /// <summary>The other cluster has all of this cluster's epochs, and later ones.</summary>
-    Newer,
-    Older,
-
-    /// <summary>Each cluster has an epoch that the other lacks, because both were promoted independently.</summary>
-    Conflicting,
-}
 
 /// <summary>Compares lists of epochs, which play the same role as timelines in PostgreSQL.</summary>
 public static class Lineage
 {
-    /// <summary>Returns a cluster's epochs. The list is empty until the first leader assigns an incarnation.</summary>
-    public static IReadOnlyList<Epoch> Of(StateView view) => Of(view.Replication, view.Cluster);
-
-    internal static IReadOnlyList<Epoch> Of(ReplicationView replication, ClusterView cluster) =>
-        replication.Record.Epochs.Count > 0 || replication.IsCopying ? replication.Record.Epochs
-        : cluster.Incarnation != 0 ? [new Epoch { Id = cluster.Incarnation }]
-        : [];
-
-    public static LineageRelation Compare(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) =>
-        CommonCount(own, other) switch
-        {
-            0 => LineageRelation.Unrelated,
-            var common when common == own.Count => common == other.Count ? LineageRelation.Same : LineageRelation.Newer,
-            var common => common == other.Count ? LineageRelation.Older : LineageRelation.Conflicting,
-        };
+    public static bool AreRelated(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) => CommonCount(own, other) > 0;
 
     /// <summary>
     /// Returns the last revision that belongs to both histories, or <see cref="long.MaxValue"/> for the same epochs.
+    /// Unrelated histories share only the revision of an empty cluster.
     /// </summary>
-    public static long Fork(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other)
+    public static long CommonRevision(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other)
     {
         var common = CommonCount(own, other);
+        if (common == 0)
+            return Revision.Initial.Value;
         return own.Skip(common)
             .Concat(other.Skip(common))
             .Select(epoch => epoch.StartRevision)
@@ -52,17 +24,27 @@ public static class Lineage
             .Min();
     }
 
-    /// <summary>Returns the last revision that the promoted cluster has, if this cluster has later ones.</summary>
-    public static long? DivergedAfter(StateView view) =>
-        view.Replication switch
-        {
-            { IsCopying: true } => null,
-            { IsSuperseded: true, Record.Fence: var fence }
-                when Fork(Of(view), fence.SupersededBy) is var fork && fork < view.Revision.Value => fork,
-            { Cluster.Progress.Problem: { Reason: ProblemReason.Diverged, CommonRevision: > 0 } problem } =>
-                problem.CommonRevision,
-            _ => null,
-        };
+    /// <summary>Returns why data at a revision is not part of the primary's history, or <c>null</c> if it is.</summary>
+    public static Problem? FindDivergence(IReadOnlyList<Epoch> own, long revision, IReadOnlyList<Epoch> primary)
+    {
+        var common = CommonRevision(own, primary);
+        if (common >= revision)
+            return null;
+        var site = primary[^1].Site;
+        var problem = AreRelated(own, primary)
+            ? Problems.Of(
+                ProblemReason.Diverged,
+                $"site {site} is the primary, and lacks this cluster's history after revision {common}; save it with"
+                    + " 'store standby lost-writes' before you discard it with 'store standby rejoin'"
+            )
+            : Problems.Of(
+                ProblemReason.OtherIdentity,
+                $"site {site} is the primary, and its data is unrelated to this cluster's; save a snapshot of both, and"
+                    + " then either rejoin or promote this cluster"
+            );
+        problem.CommonRevision = common;
+        return problem;
+    }
 
     public static SourceIdentity IdentityOf(SourceInfo source) =>
         new()
@@ -70,6 +52,7 @@ public static class Lineage
             Origin = source.Epochs[0].Id,
             Epoch = source.Epochs[^1].Id,
             Tenant = source.Tenant?.Tenants.FirstOrDefault()?.Id ?? 0,
+            Protocol = LinkProtocol.Negotiate(source),
         };
 
     static int CommonCount(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) =>

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.Raft;
 using Store.State.Keyspaces;
 using Store.State.Membership;
 using Store.State.Mvcc;
@@ -16,11 +17,12 @@ sealed class LinkBatchRunner(
     ClusterReplicator standby,
     TenantReplicator receiver,
     SlicedRevision slicedRevision,
-    SliceRunner slices
+    SliceRunner slices,
+    CopyRunner copies
 )
 {
     /// <summary>Stores a fragment, and applies the batch if the fragment is its last.</summary>
-    public StoreError Apply(LinkState link, Tenant? tenant, BatchFragment fragment, Command command)
+    public StoreError Apply(LinkState link, Tenant? tenant, BatchFragment fragment, Command command, LogIndex index)
     {
         if (cluster.View.IsDiskFull)
             return StoreError.NoSpace;
@@ -28,20 +30,28 @@ sealed class LinkBatchRunner(
             return StoreError.InvalidBatch;
         if (!fragment.IsLast)
             return StoreError.None;
-        var error = Apply(link, tenant, DecodedBatch.TryRead(table.JoinFragments(link.Tenant)), command);
+        var error = Receive(link, tenant, DecodedBatch.TryRead(table.JoinFragments(link.Tenant)), command, index);
         if (!slices.IsRunning)
             table.RemoveFragments(link.Tenant);
         return error;
     }
 
-    public StoreError Apply(LinkState link, Tenant? tenant, ChangeBatch batch, Command command)
+    public StoreError Apply(LinkState link, Tenant? tenant, ChangeBatch batch, Command command, LogIndex index)
     {
-        var error = Apply(link, tenant, DecodedBatch.TryRead(batch), command);
+        var error = Receive(link, tenant, DecodedBatch.TryRead(batch), command, index);
         // The slices read the batch from the fragments after a restart.
         if (slices.IsRunning)
             table.TryAddFragment(link.Tenant, new BatchFragment { Data = batch.ToByteString() });
         return error;
     }
+
+    public StoreError Install(LinkState link, Command command) =>
+        copies.Install(link, (advanced, batch) => Apply(advanced, tenant: null, batch, command));
+
+    StoreError Receive(LinkState link, Tenant? tenant, DecodedBatch? decoded, Command command, LogIndex index) =>
+        link.IsStaging && decoded is not null
+            ? copies.Stage(link, decoded.Batch, index)
+            : Apply(link, tenant, decoded, command);
 
     StoreError Apply(LinkState link, Tenant? tenant, DecodedBatch? decoded, Command command)
     {
@@ -56,10 +66,14 @@ sealed class LinkBatchRunner(
             : isFollowingStandby && decoded.IsOneRevisionAbove(command.SliceKeys) ? StartSlices(decoded, command)
             : standby.Apply(batch, changes, isCopying, command.RetainHistory);
         var revision = isFollowingStandby ? store.Reader.Current : batch.Revision;
-        if (error != StoreError.None || revision == 0)
+        if (error != StoreError.None)
             return error;
-        link = isCopying ? link.With(changed => changed.Stage = LinkStage.Following) : link;
-        table.Save(link with { Progress = new LinkProgress(link.Progress) { Revision = revision } });
+        if (revision != 0 && isCopying)
+            link = link with
+            {
+                Link = new Link(link.Link) { Stage = LinkStage.Following, Copy = null },
+            };
+        table.Save(revision == 0 ? link : link with { Progress = new(link.Progress) { Revision = revision } });
         return StoreError.None;
     }
 

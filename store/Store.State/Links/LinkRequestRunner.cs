@@ -4,7 +4,6 @@ using Store.Protocol.Tenants;
 using Store.Raft;
 using Store.State.Auth;
 using Store.State.Keyspaces;
-using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Quotas;
 using Store.State.Tenants;
@@ -19,7 +18,6 @@ sealed class LinkRequestRunner(
     MvccStore store,
     AuthTable auth,
     UsageTable usage,
-    ClusterTable cluster,
     ReplicationTable table,
     TenantOperationRunner operations,
     TenantDefinitions definitions,
@@ -28,30 +26,25 @@ sealed class LinkRequestRunner(
 {
     StoreError WriteError => KeyspaceState.OfCluster(table.View).Writes;
 
-    bool IsEmpty => MoveRules.IsEmpty(store.Revision, auth.View, table.View);
-
     /// <summary>Creates a link, or changes the source of an existing one.</summary>
     public StoreError Create(CreateLink create, LogIndex index) =>
-        create.Tenant.Length > 0 ? CreateForTenant(create, index) : CreateForCluster(create);
+        create.Tenant.Length > 0 ? CreateForTenant(create, index) : CreateForMigration(create);
 
-    StoreError CreateForCluster(CreateLink create)
+    StoreError CreateForMigration(CreateLink create)
     {
-        // An empty primary must not become the standby of its own standby, which would leave no primary.
-        var isOwnStandby = create.Identity?.Origin == cluster.View.Incarnation;
-        var becomesStandby = IsEmpty && !isOwnStandby;
-        var stage = becomesStandby ? LinkStage.Copying : LinkStage.Monitoring;
-        var link = table.View.Cluster ?? LinkState.New(tenant: 0, new Link { Id = create.Id, Stage = stage });
-        return SetSource(link, create.Source);
+        if (store.Revision != Revision.Initial.Value || table.View.Cluster is not null)
+            return StoreError.LinkBusy;
+        table.Save(LinkState.New(tenant: 0, new Link { Id = create.Id, Stage = LinkStage.Copying }));
+        return StoreError.None;
     }
 
     /// <summary>Forgets the last contact, so that the status cannot be mistaken for that of the new source.</summary>
     StoreError SetSource(LinkState link, Source? source)
     {
-        if (!table.View.Links.ContainsKey(link.Tenant) || !Equals(source, link.Link.Source))
-            table.Save(
+        if (!Equals(source, link.Link.Source))
+            table.Interrupt(
                 link.With(changed => changed.Source = source) with
                 {
-                    Sequence = link.Sequence + 1,
                     Progress = new(link.Progress) { SourceRevision = 0, Problem = null },
                 }
             );
@@ -126,7 +119,9 @@ sealed class LinkRequestRunner(
     {
         if (link.Link.Stage == LinkStage.Monitoring)
             return WriteError;
-        if (link.IsCanceling)
+        // A move or a migration switches over after its copy. A site must not take over at an unexpected time.
+        var isSiteReady = link.Link is { Stage: LinkStage.Following, Copy: null, Consent: null, Divergence: null };
+        if (link.IsCanceling || (link.Link.Site.Length > 0 && !isSiteReady))
             return StoreError.LinkBusy;
         if (link.Link.Intent == LinkIntent.Follow)
             table.Save(
@@ -144,10 +139,10 @@ sealed class LinkRequestRunner(
     {
         if (cancel.Remove && link.Tenant == 0)
         {
-            var hasCopied = link.Link.Stage != LinkStage.Monitoring && !IsEmpty;
-            if (hasCopied)
+            if (table.View.Role != ClusterRole.Primary)
                 return StoreError.LinkBusy;
-            table.Remove(0);
+            table.Remove(tenant: 0);
+            table.RemoveSlots(_ => true);
             return StoreError.None;
         }
         var intent =
@@ -160,21 +155,17 @@ sealed class LinkRequestRunner(
         return StoreError.None;
     }
 
-    /// <summary>The data stays until the link worker has checked the source and begins to copy it.</summary>
-    StoreError Rejoin(LinkState link, RejoinRequest rejoin)
+    /// <summary>Records the consent. The data stays until the link worker has copied the primary.</summary>
+    StoreError Rejoin(LinkState link, Rejoin rejoin)
     {
-        if (link.Link.Stage == LinkStage.Copying && table.View.Record.Epochs.Count == 0)
+        if (link.Link.Stage == LinkStage.Copying || Equals(rejoin.Consent, link.Link.Consent))
             return StoreError.None;
         // The revision of a healthy standby advances constantly, but only with data that its source also has.
-        var isHealthy = link is { Link.Stage: LinkStage.Following, Progress.Problem: null };
-        if ((rejoin.Revision != store.Revision && !isHealthy) || link.Link.Intent != LinkIntent.Follow)
+        var isConfirmed =
+            rejoin.Revision == store.Revision || link is { Link.Stage: LinkStage.Following, Problem: null };
+        if (!isConfirmed || link.Link.Intent != LinkIntent.Follow || table.View.OwnsEpoch)
             return StoreError.LinkChanged;
-        // The cluster may have been promoted since the request was checked, and its source may be its standby by now.
-        if (table.View.Role == ClusterRole.Primary && link.Progress.Problem?.Reason != ProblemReason.Diverged)
-            return StoreError.LinkChanged;
-        table.Change(record => record.Epochs.Clear());
-        var copying = link.With(changed => (changed.Stage, changed.WasPromoted) = (LinkStage.Copying, false));
-        table.Save(copying with { Sequence = link.Sequence + 1, Progress = new() });
+        table.Interrupt(link.With(changed => changed.Consent = rejoin.Consent));
         return StoreError.None;
     }
 }

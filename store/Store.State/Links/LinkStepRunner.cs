@@ -20,12 +20,10 @@ sealed class LinkStepRunner(
     TenantOperationRunner operations,
     LeaseReplicator leases,
     LinkBatchRunner batches,
+    CopyRunner copies,
     EpochRunner epochs
 )
 {
-    /// <summary>Whether the data must be discarded before another entry is applied.</summary>
-    public bool MustReset { get; private set; }
-
     public StoreError Step(LinkStep step, Command command, LogIndex index)
     {
         var link = table.View.Links.GetValueOrDefault(step.Tenant);
@@ -36,7 +34,8 @@ sealed class LinkStepRunner(
             return StoreError.LinkChanged;
         var error = step.KindCase switch
         {
-            Kind.BeginCopy => BeginCopy(link, step.BeginCopy, index),
+            Kind.BeginCopy when tenant is null => copies.Begin(link, step.BeginCopy, index),
+            Kind.BeginCopy => Save(link.Emptied(Lineage.IdentityOf(step.BeginCopy.Source))),
             Kind.Purge => operations.Write(
                 new()
                 {
@@ -45,14 +44,17 @@ sealed class LinkStepRunner(
                     Purge = step.Purge,
                 }
             ),
-            Kind.Batch => batches.Apply(link, tenant, step.Batch, command),
-            Kind.Fragment => batches.Apply(link, tenant, step.Fragment, command),
+            Kind.Batch => batches.Apply(link, tenant, step.Batch, command, index),
+            Kind.Fragment => batches.Apply(link, tenant, step.Fragment, command, index),
+            Kind.Install => batches.Install(link, command),
+            Kind.AbandonCopy => copies.Abandon(link),
+            Kind.Diverge => Save(link.Diverged(step.Diverge)),
+            Kind.Verify => Change(link, changed => changed.Verification = step.Verify),
+            Kind.EndWait => epochs.Fork(step.EndWait, index),
             Kind.Adopt => epochs.Adopt(link, step.Adopt),
             Kind.BeginFencing => Change(link, changed => changed.IsFencing = true),
-            Kind.Promote => Promote(tenant, step.Promote.Epoch ?? new()),
-            Kind.Fail => Change(link, changed =>
-                (changed.Intent, changed.SwitchoverFailure) = (LinkIntent.CancelSwitchover, step.Fail.Problem)
-            ),
+            Kind.Promote => Promote(link, tenant, step.Promote.Epoch ?? new()),
+            Kind.Fail => Fail(link, step.Fail.Problem),
             Kind.EndCancellation => EndCancellation(link, tenant, index),
             _ => StoreError.None,
         };
@@ -61,25 +63,46 @@ sealed class LinkStepRunner(
         return error;
     }
 
-    static bool IsAllowed(LinkStep step, LinkState state)
+    bool IsAllowed(LinkStep step, LinkState state)
     {
         var link = state.Link;
         var switching = link.Intent == LinkIntent.SwitchOver ? link.Attempt : 0;
         return step.KindCase switch
         {
-            Kind.BeginCopy => link.Stage != LinkStage.Monitoring && step.BeginCopy.Epochs.Count > 0,
+            Kind.BeginCopy => step.BeginCopy.Source?.Epochs.Count > 0
+                && (state.Tenant != 0 || CanCopy(step.BeginCopy, link)),
             Kind.Purge => state.Tenant != 0
                 && (link.Stage == LinkStage.Copying || link.Intent == LinkIntent.CancelMove),
-            Kind.Batch or Kind.Fragment => link.Stage != LinkStage.Monitoring,
-            Kind.Adopt => state.Tenant == 0 && link.Stage != LinkStage.Copying,
+            Kind.Batch or Kind.Fragment => state.IsStaging
+                || (link is { Stage: not LinkStage.Monitoring, Divergence: null } && !state.IsInstalling),
+            Kind.Install => state.IsInstalling,
+            Kind.AbandonCopy => state.IsStaging,
+            Kind.Diverge => !table.View.OwnsEpoch,
+            Kind.EndWait => table.View.Role == ClusterRole.Waiting,
+            Kind.Adopt => step.Adopt.Epochs.Count > 0 && link is { Stage: not LinkStage.Copying, Divergence: null },
             Kind.BeginFencing => switching != 0 && step.BeginFencing == switching,
             Kind.Promote => switching != 0
                 && step.Promote.Attempt == switching
-                && link is { IsFencing: true, Stage: LinkStage.Following },
+                && link is { IsFencing: true, Stage: LinkStage.Following, Divergence: null },
             Kind.Fail => switching != 0 && step.Fail.Attempt == switching,
             Kind.EndCancellation => state.IsCanceling && step.EndCancellation == link.Attempt,
             _ => true,
         };
+    }
+
+    /// <summary>A site never gives up diverged data, or its only complete data, without consent.</summary>
+    bool CanCopy(ClusterCopy copy, Link link)
+    {
+        if (table.View.OwnsEpoch || link.Copy is { IsStaged: true })
+            return false;
+        if (link.Site.Length == 0 || link.Stage == LinkStage.Copying)
+            return !copy.IsStaged;
+        return link.Intent == LinkIntent.Follow
+            && (
+                link.Consent is { } consent
+                    ? copy.IsStaged || consent.InPlace
+                    : copy.IsStaged && link.Divergence is null
+            );
     }
 
     void Advance(LinkStep step)
@@ -90,34 +113,30 @@ sealed class LinkStepRunner(
         table.Save(link with { Sequence = step.Sequence, Progress = progress });
     }
 
-    StoreError Change(LinkState link, Action<Link> change)
+    StoreError Change(LinkState link, Action<Link> change) => Save(link.With(change));
+
+    StoreError Save(LinkState link)
     {
-        table.Save(link.With(change));
+        table.Save(link);
         return StoreError.None;
     }
 
-    StoreError BeginCopy(LinkState link, SourceInfo source, LogIndex index)
+    StoreError Fail(LinkState link, Problem? problem)
     {
-        var copying = link.With(changed =>
-            (changed.Stage, changed.Identity) = (LinkStage.Copying, Lineage.IdentityOf(source))
+        if (problem?.Reason == ProblemReason.HashMismatch)
+            link = link.Diverged(problem);
+        return Save(
+            link with
+            {
+                Link = new Link(link.Link) { Intent = LinkIntent.CancelSwitchover, SwitchoverFailure = problem },
+            }
         );
-        table.Save(copying with { Progress = new() });
-        if (link.Tenant != 0)
-            return StoreError.None;
-        epochs.CopyFrom(source);
-        table.Change(record =>
-        {
-            record.Gaps.Clear();
-            record.Generation = index.Value;
-        });
-        MustReset = true;
-        return StoreError.None;
     }
 
-    StoreError Promote(Tenant? tenant, Epoch epoch)
+    StoreError Promote(LinkState link, Tenant? tenant, Epoch epoch)
     {
         if (tenant is null)
-            epochs.Start(new(epoch) { Forced = false });
+            epochs.SwitchOver(link, epoch);
         else
             EndMove(tenant, failure: "");
         return StoreError.None;

@@ -2,8 +2,6 @@ using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.State.Auth;
 using Store.State.Keyspaces;
-using Store.State.Mvcc;
-using Store.State.Views;
 
 namespace Store.State.Links;
 
@@ -28,10 +26,4 @@ public static class MoveRules
             : tenant is { IsRoleTenant: true } ? StoreError.TenantExists
             : StoreError.None;
     }
-
-    /// <summary>Returns whether a cluster has no keys or tenants and has never followed a source.</summary>
-    public static bool IsEmpty(StateView view) => IsEmpty(view.Revision.Value, view.Auth, view.Replication);
-
-    internal static bool IsEmpty(long revision, AuthView auth, ReplicationView replication) =>
-        revision == Revision.Initial.Value && auth.Tenants.All.IsEmpty && replication.Record.Epochs.Count == 0;
 }

@@ -7,10 +7,10 @@ namespace Store.State.Mvcc;
 public static class RevisionLimits
 {
     /// <summary>
-    /// The default limit for the source of a tenant's import or move. It covers 30 years at 10,000 writes per second,
-    /// or 10,000 restores.
+    /// The default limit for the source of a tenant's import or move. It covers the revisions that the failovers of
+    /// a cluster with sites skip in 30 years.
     /// </summary>
-    public const long DefaultMaxSource = 10_000_000_000_000;
+    public const long DefaultMaxSource = 1_000_000_000_000_000;
 
     /// <summary>The highest revision that an administrator can select.</summary>
     public const long MaxTarget = 2_000_000_000_000_000_000;

@@ -19,6 +19,9 @@ namespace Store.State.Quotas;
 /// <param name="AutoCompacts">Whether automatic compaction is enabled.</param>
 public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool AutoCompacts)
 {
+    /// <summary>The bytes by which the history may exceed <see cref="MaxBytes"/> while a standby needs it.</summary>
+    public long StandbyBytes { get; init; }
+
     /// <summary>Returns the size of the history that counts toward <see cref="MaxBytes"/>.</summary>
     public static long RetainedBytes(StateView view) =>
         view.Usage.Sum(each =>
@@ -26,9 +29,13 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
         );
 
     /// <summary>
-    /// Returns the command that removes compacted history up to a revision, or <c>null</c> if there is none.
+    /// Returns the command that removes compacted history up to a revision, or <c>null</c> if there is none. History
+    /// that a standby needs does not expire.
     /// </summary>
     public static TrimHistory? Expire(StateView view, long revision) =>
+        ExpireAll(view, Math.Min(revision, view.Replication.OldestSlot));
+
+    static TrimHistory? ExpireAll(StateView view, long revision) =>
         view.HistoryFloors.Max(view.CompactionPoints.Min(RevisionMap.Uniform(revision))) == view.HistoryFloors
             ? null
             : new() { Revision = revision };
@@ -41,6 +48,19 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
     /// </param>
     public TrimHistory? TrimUnderPressure(StateView view, Func<long> recent)
     {
+        var slot = view.Replication.OldestSlot;
+        var trim = NextTrim(view, recent);
+        if (trim is null || trim.Revision <= slot)
+            return trim;
+        if ((trim.HasKeyspace ? UpTo(slot, trim.Clone(), view) : Expire(view, slot)) is { } unneeded)
+            return unneeded;
+        var hasRoom =
+            RetainedBytes(view) - StandbyBytes <= MaxBytes && StatePressure.CanRetainHistory(view, MaxResidentBytes);
+        return hasRoom || slot >= recent() ? null : new TrimHistory(trim) { ReleaseSlotsBelow = slot + 1 };
+    }
+
+    TrimHistory? NextTrim(StateView view, Func<long> recent)
+    {
         // Memory that a running compaction is about to free still counts as used.
         if (!view.IsCompacting && !StatePressure.CanRetainHistory(view, MaxResidentBytes))
         {
@@ -49,7 +69,7 @@ public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool 
             if (Largest(view, MemoryPerByte(view), compactsShared, compactsTenants) is { } trim)
                 return trim.Keyspace == 0 ? trim : UpTo(recent(), trim, view);
             // Small remainders are below the resolution of the ledgers.
-            if (Expire(view, view.Auth.Tenants.IsInUse ? recent() : view.Revision.Value) is { } rest)
+            if (ExpireAll(view, view.Auth.Tenants.IsInUse ? recent() : view.Revision.Value) is { } rest)
                 return rest;
         }
         if (

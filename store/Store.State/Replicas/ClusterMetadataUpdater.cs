@@ -12,10 +12,10 @@ sealed class ClusterMetadataUpdater(ReplicaOptions options, TickClock clock, Lea
     long versionRetryTick;
     long incarnationRetryTick;
 
-    public void ProposeChanges(ClusterView cluster)
+    public void ProposeChanges(ClusterView cluster, long wallMs)
     {
         ProposeVersion(cluster);
-        ProposeIncarnation(cluster);
+        ProposeIncarnation(cluster, wallMs);
     }
 
     void ProposeVersion(ClusterView cluster)
@@ -34,7 +34,7 @@ sealed class ClusterMetadataUpdater(ReplicaOptions options, TickClock clock, Lea
         return Downgrades.IsDone(cluster) ? new Command { Downgrade = new() } : null;
     }
 
-    void ProposeIncarnation(ClusterView cluster)
+    void ProposeIncarnation(ClusterView cluster, long wallMs)
     {
         if (clock.Now < incarnationRetryTick)
             return;
@@ -42,6 +42,11 @@ sealed class ClusterMetadataUpdater(ReplicaOptions options, TickClock clock, Lea
         if (next == cluster.Incarnation)
             return;
         incarnationRetryTick = clock.Now + clock.RequestTimeout;
-        proposer.TryPropose(new Command { Incarnation = new() { Value = next } });
+        proposer.TryPropose(
+            new Command
+            {
+                Incarnation = new() { Value = next, TimeMs = wallMs },
+            }
+        );
     }
 }

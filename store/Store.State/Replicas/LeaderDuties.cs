@@ -113,7 +113,7 @@ sealed class LeaderDuties
         }
         expiry.Start();
         leases.ProposeCheckpoints();
-        metadata.ProposeChanges(state.View.Cluster);
+        metadata.ProposeChanges(state.View.Cluster, revisionTimes.Reading.WallMs);
         revisionTimes.ProposeIfDue();
     }
 

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.State.Commands;
@@ -37,6 +39,7 @@ public sealed class StateSalvage
         Term = start.AppliedTerm;
         Replay();
         replay.State.FinishSlices();
+        FinishCopy();
         Losses = new SalvageLosses(lostEntries, UnverifiedKeys: usesRepairedRows ? null : [.. replay.Unverified]);
     }
 
@@ -82,6 +85,28 @@ public sealed class StateSalvage
             RecordLostEntries(log.Last);
         else if (lostEntries.Count == 0 && NewerRows().Any())
             RecordLostEntries(last: null);
+    }
+
+    /// <summary>
+    /// Loads the rest of a standby's staged copy. Any other unfinished copy lacks an unknown number of keys.
+    /// </summary>
+    void FinishCopy()
+    {
+        var state = replay.State;
+        var error = StoreError.None;
+        while (error == StoreError.None && View.Replication.Cluster is { IsInstalling: true } link)
+        {
+            var step = new LinkStep
+            {
+                Link = link.Link.Id,
+                Sequence = link.Sequence + 1,
+                Install = true,
+            };
+            var command = new Command { Replication = new() { Step = step } }.ToByteArray();
+            error = state.Apply([new Entry(state.AppliedTerm, state.Applied.Next, EntryKind.Normal, command)])[0].Error;
+        }
+        if (View.Replication.IsCopying)
+            lostEntries.Add(new LostEntries(Index.Next, null, View.Revision));
     }
 
     /// <summary>Returns the entries whose command is proposed again by a later entry.</summary>

@@ -218,13 +218,13 @@ public sealed class StateMachine
             Applied = entry.Index;
             AppliedTerm = entry.Term;
             hashHistory.Add(Applied, batch.Hash);
-            if (state.LinkSteps.MustReset)
+            if (state.Copies.MustReset)
                 break;
         }
         LastApplied = new(entries.Count > 0 ? entries[0] : null, results.Count, commands.Operations);
         if (results.Count == 0)
             return results;
-        if (state.LinkSteps.MustReset)
+        if (state.Copies.MustReset)
             Reset();
         Write();
         Publish();

@@ -146,9 +146,7 @@ public sealed class StateView
     public ReplicationView Replication { get; internal init; } = ReplicationView.Empty;
 
     /// <summary>Returns what the keyspace of a tenant serves, or that of the cluster for ID 0.</summary>
-    /// <param name="hasStandbyFlag">Whether the member was started with <c>--standby-of</c>.</param>
-    public KeyspaceState KeyspaceStateOf(uint tenant, bool hasStandbyFlag = false) =>
-        KeyspaceState.Of(Replication, Auth.Tenants, tenant, hasStandbyFlag);
+    public KeyspaceState KeyspaceStateOf(uint tenant) => KeyspaceState.Of(Replication, Auth.Tenants, tenant);
 
     /// <summary>What the cluster's keyspace serves.</summary>
     public KeyspaceState ClusterKeyspace => KeyspaceStateOf(tenant: 0);

@@ -12,7 +12,13 @@ namespace Store.State.Writes;
 /// Applies the commands that raise compaction points and history floors. Clients cannot read below the compaction
 /// point. The history between the floor and the point is retained for undo, and rows below the floor are deleted.
 /// </summary>
-sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage, RevisionTimeWriter times)
+sealed class CompactionRunner(
+    MvccStore store,
+    AuthTable auth,
+    UsageTable usage,
+    RevisionTimeWriter times,
+    ReplicationTable links
+)
 {
     TenantDirectory Tenants => auth.View.Tenants;
 
@@ -47,6 +53,7 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     public void Trim(TrimHistory trim)
     {
         var target = TargetOf(trim);
+        links.RemoveSlots(slot => slot.Revision < trim.ReleaseSlotsBelow);
         // A deleted tenant was compacted when it was removed. Any later change in its prefix is outside all tenants.
         if (trim.Compact && (trim.Keyspace == 0 || Tenants.Find(trim.Keyspace) is not null))
             store.RaisePoints(target);
@@ -72,7 +79,7 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     void RaiseFloors(RevisionMap target)
     {
         var before = store.Floors;
-        store.RaiseFloors(target.Min(RetainedRevisions()));
+        store.RaiseFloors(target.Min(RetainedRevisions()).Min(RevisionMap.Uniform(links.View.OldestSlot)));
         if (store.Floors != before)
             usage.Trim(store.Floors);
         auth.Removals.Trim(store.Floors);

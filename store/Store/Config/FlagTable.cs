@@ -19,7 +19,7 @@ static class FlagTable
         .. TlsFlags.All,
         .. AuthTokenFlags.All,
         .. DiscoveryFlags.All,
-        .. StandbyFlags.All,
+        .. SiteFlags.All,
         .. LogFlags.All,
         .. AuditFlags.All,
         .. TraceFlags.All,

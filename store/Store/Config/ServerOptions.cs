@@ -33,8 +33,11 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>The authentication requirement, or <c>null</c> if --require-auth is not set.</summary>
     public AuthRequirement? AuthRequirement { get; init; }
 
-    /// <summary>The source from <c>--standby-of</c>, or <c>null</c> if the flag is not set.</summary>
-    public StandbyOptions? Standby { get; init; }
+    /// <summary>The sites that hold the cluster's data, or <c>null</c> if it has no standby and is none.</summary>
+    public SiteOptions? Sites { get; init; }
+
+    /// <summary>The directory with the credentials for other clusters, or <c>null</c>.</summary>
+    public string? ReplicationCredentials { get; init; }
 
     /// <summary>
     /// Whether authentication may be enabled without peer certificates. See <see cref="PeerSecurityCheck"/>.

@@ -29,7 +29,8 @@ static class ServerOptionsReader
         return options with
         {
             Discovery = DiscoveryFlags.Read(flags),
-            Standby = StandbyFlags.Read(flags),
+            Sites = SiteFlags.Read(flags),
+            ReplicationCredentials = SiteFlags.CredentialsDirectory(flags),
             AutoCompactionMode = mode,
             AutoCompactionPeriod = period,
             AutoCompactionRevisions = revisions,

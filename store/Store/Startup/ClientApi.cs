@@ -76,10 +76,18 @@ static class ClientApi
         var agents = new AgentPool(Time);
         var pacer = new BatchPacer(Time);
         var tenants = new TenantActivity(node, flow, Time);
+        var (role, replication) = StartReplication(
+            options,
+            member,
+            flow,
+            pacer,
+            logger,
+            host.Lifetime.ApplicationStopping
+        );
         var table = new MethodTable([
             .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, logger),
             .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
-            .. StartReplication(options, member, flow, pacer, logger, host.Lifetime.ApplicationStopping),
+            .. replication,
         ]);
         StartTenantJobs(
             node,
@@ -96,7 +104,7 @@ static class ClientApi
             host.Lifetime.ApplicationStopping
         )
         {
-            HasStandbyFlag = options.Standby is not null,
+            Role = role,
         };
         TenantMetrics.Observe(node, tenants);
         var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, tenants, logger);
@@ -104,7 +112,7 @@ static class ClientApi
 
         var limits = new GatewayLimits(options.MaxMessageBytes, ElementCount.MaxCount(options.MaxTxnOperations), flow);
         var gateway = options.Http.Gateway ? WithWebSockets(new(table, grpc, limits), host.Services) : null;
-        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node, settings.HasStandbyFlag);
+        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node, role);
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
         return new(table, grpc, routes, new(options.Http, guard, access), audit);
     }
@@ -190,7 +198,7 @@ static class ClientApi
     }
 
     /// <summary>Starts following this cluster's sources, and returns the methods of the replication API.</summary>
-    static RpcMethod[] StartReplication(
+    static (MemberRole Role, RpcMethod[] Methods) StartReplication(
         ServerOptions options,
         StoreNode member,
         FlowController flow,
@@ -201,15 +209,24 @@ static class ClientApi
     {
         var identity = member.Identity;
         var node = member.Loop;
-        var target = new NodeTarget(node, pacer, OptionsOf(options), Time);
-        var sources = new SourceFactory(Path.Combine(options.DataDirectory, "replication"), options.Standby);
-        LinkMetrics.Observe(node, Time);
+        var target = new NodeTarget(node, pacer, OptionsOf(options), () => member.FreeDiskBytes, Time);
+        var sources = new SourceFactory(
+            Path.Combine(options.DataDirectory, "replication"),
+            options.ReplicationCredentials,
+            options.Sites
+        );
+        var role = options.Sites is { } sites
+            ? new MemberRole(new SiteStartup(target, sources, sites, logger).RunAsync(stopping), sites.Urls)
+            : MemberRole.WithoutSites;
+        LinkMetrics.Observe(node, role, target);
         _ = new LinkRunner(node, target, sources, logger).RunAsync(stopping);
-        return
+        var links = new LinkService(identity, node, target, sources, role);
+        RpcMethod[] methods =
         [
-            .. ReplicationMethods.Methods(new LinkService(identity, node, target, sources, flow)),
-            .. ReplicationMethods.Methods(new SourceService(identity, node, flow, Time)),
+            .. ReplicationMethods.Methods(links, new SiteService(links, node, target, sources, role, flow)),
+            .. ReplicationMethods.Methods(new SourceService(identity, node, flow, target, sources)),
         ];
+        return (role, methods);
     }
 
     static void StartTenantJobs(
@@ -234,12 +251,12 @@ static class ClientApi
         HealthChecks health,
         RunningRequests running,
         INode node,
-        bool hasStandbyFlag = false
+        MemberRole role
     ) =>
         [
             .. gateway is null ? [] : WebRoutes(gateway),
             .. ProbeRoutes(health, node),
-            new("/primary", Endpoints.Probes, http => PrimaryEndpoint.ServeAsync(http, node, hasStandbyFlag)),
+            new("/primary", Endpoints.Probes, http => PrimaryEndpoint.ServeAsync(http, node, role)),
             .. new DebugPages(running, node).Routes,
         ];
 

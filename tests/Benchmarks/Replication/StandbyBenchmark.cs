@@ -22,14 +22,20 @@ sealed class StandbyBenchmark(Options options, Action<string, Goal, double> repo
         await using var primary = new Target(Contender.Store, ReplicationBenchmark.Size, options);
         await using var standby = new Target(Contender.Store, ReplicationBenchmark.Size, options);
         await using var alone = new Target(Contender.Store, ReplicationBenchmark.Size, options);
-        await Task.WhenAll(new[] { primary, standby, alone }.Select(each => each.StartAsync(cancellationToken)));
+        await Task.WhenAll(new[] { primary, alone }.Select(each => each.StartAsync(cancellationToken)));
         var peak = Math.Min(Load(primary, 0).Load.PerSecond, Load(alone, 0).Load.PerSecond);
         peak = Math.Max(peak, Math.Min(Load(primary, 0).Load.PerSecond, Load(alone, 0).Load.PerSecond));
 
+        // The peak is measured without a standby. Both clusters restart, so that their caches are in the same state.
+        SiteSettings.Apply([primary.Cluster, standby.Cluster]);
+        await Task.WhenAll(primary.Cluster.Members.Concat(alone.Cluster.Members).Select(member => member.StopAsync()));
+        await Task.WhenAll(
+            standby.StartAsync(cancellationToken, servesKeys: false),
+            primary.StartAsync(cancellationToken),
+            alone.StartAsync(cancellationToken)
+        );
         var links = new ReplicationServiceClient(standby.Leader.Channel);
-        var source = ReplicationCalls.SourceOf(primary.Cluster, primary.Cluster.Certificates!.EtcdctlFlags);
-        await links.FollowAsync(new() { Source = source }, cancellationToken: cancellationToken);
-        await links.UntilFollowingAsync(1, cancellationToken);
+        await links.UntilAsync(status => status.Cluster?.Link.Verification is not null, cancellationToken);
 
         var (lag, rate) = (new Histogram(), peak / 2);
         var (loaded, with, without) = (new List<Round>(), new List<Round>(), new List<Round>());

@@ -62,7 +62,12 @@ public sealed class EtcdImportTests
     public async Task An_import_that_cannot_take_over_clears_its_own_alarm_and_no_other()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
-        await using var target = await TenantCluster.StartAsync(1, tls: false, Token);
+        await using var target = await TenantCluster.StartAsync(
+            1,
+            tls: false,
+            Token,
+            $"--replication-credentials-dir={etcd.DirectoryPath}"
+        );
         var links = new ReplicationServiceClient(target.Root.Invoker);
         var administrator = new Administrator(etcd[0]);
         await administrator.SetUpAsync();
@@ -72,6 +77,16 @@ public sealed class EtcdImportTests
         );
         Assert.Contains("denied access", denied.Status.Detail, StringComparison.Ordinal);
         import.Source.Files["password"] = ByteString.CopyFromUtf8("r");
+        var stored = await Assert.ThrowsAsync<RpcException>(() =>
+            links.FollowAsync(import, cancellationToken: Token).ResponseAsync
+        );
+        Assert.Contains(
+            $"move it to the file {import.Tenant}.password",
+            stored.Status.Detail,
+            StringComparison.Ordinal
+        );
+        import.Source.Files.Clear();
+        await File.WriteAllTextAsync(Path.Combine(etcd.DirectoryPath, $"{import.Tenant}.password"), "r", Token);
         await links.FollowAsync(import, cancellationToken: Token);
         await links.UntilFollowingAsync(2, Token);
         var users = await target.Root.Auth.UserListAsync(new(), cancellationToken: Token);

@@ -23,7 +23,6 @@ public sealed class KubernetesStandbyCrashTests(ITestOutputHelper output)
         await new ControlPlaneLoad(output).RunAsync(server, async () =>
         {
             await PromoteAsync(pair, West, 1);
-            await pair.PatchAsync(East, $"replication: {pair.Following(West, "client")}");
             await pair.UntilSettledAsync(East, "Standby", 1);
             await PromoteAsync(pair, East, 2);
             // The request for epoch 1 is still in the spec.
@@ -32,7 +31,6 @@ public sealed class KubernetesStandbyCrashTests(ITestOutputHelper output)
 
         output.WriteLine($"killed after:\n{string.Join('\n', crashing.Writes)}");
         Assert.Equal(2, crashing.Writes.Count(write => write == "PromoteStandby"));
-        Assert.Contains("FollowSource", crashing.Writes);
     }
 
     static async Task PromoteAsync(StandbyPair pair, string site, int epoch)
@@ -69,8 +67,8 @@ public sealed class KubernetesStandbyCrashTests(ITestOutputHelper output)
         ];
         await CreateSecretAsync("members", ca, ca.Sign("members", hosts: names));
         await CreateSecretAsync("client", ca, ca.SignClient("root"));
-        await pair.ApplyAsync(East, $"replicas: 1, {Tls},");
-        await pair.ApplyAsync(West, $"replicas: 3, {Tls}, replication: {pair.Following(East, "client")},");
+        await pair.ApplyAsync(East, $"replicas: 1, {Tls}, replication: {pair.Replication(East, "client")},");
+        await pair.ApplyAsync(West, $"replicas: 3, {Tls}, replication: {pair.Replication(West, "client")},");
         await pair.UntilSettledAsync(West, "Standby", 0);
     }
 

@@ -14,6 +14,7 @@ namespace Kubernetes.Tests;
 public sealed class KubernetesStandbyTests
 {
     const string Namespace = "standby";
+    const string Backup = "backup: {target: {volume: {claimName: backups}}}";
 
     [Fact]
     public async Task A_standby_switches_over_and_rejoins_with_its_lost_write_listed_after_a_failover()
@@ -21,12 +22,20 @@ public sealed class KubernetesStandbyTests
         await using var pair = new StandbyPair(Namespace);
         await pair.PrepareAsync();
         await pair.ApplyAsync(East, "replicas: 1,");
-        await pair.ApplyAsync(West, $"replicas: 1, replication: {pair.Following(East, "east-client-tls")},");
-        await pair.UntilSettledAsync(West, "Standby", 0);
-        // The primary is still empty when it gets its source.
-        await pair.PatchAsync(East, $"replication: {pair.Following(West, "west-client-tls")}");
-        await pair.UntilSettledAsync(East, "Primary", 0);
+        await pair.UntilAsync(East, "readiness", StoreClusterFixture.Ready);
         await PutAsync(East, "kept");
+        await pair.CreateBackupVolumeAsync();
+        await pair.ApplyAsync(
+            West,
+            $"replicas: 1, {Backup}, replication: {pair.Replication(West, "east-client-tls")},"
+        );
+        await pair.UntilAsync(West, "the wait for the primary", status => Has(status, "Waiting", 0));
+        await pair.PatchAsync(East, $"replication: {pair.Replication(East, "west-client-tls")}");
+        await pair.UntilSettledAsync(East, "Primary", 0);
+        await pair.UntilSettledAsync(West, "Standby", 0);
+        await pair.UntilAsync(West, "a backup of the standby", status =>
+            StoreClusterFixture.Condition(status, "BackupReady") == "True"
+        );
 
         await pair.PatchAsync(West, "replication: {promotion: {epoch: 1}}");
         await pair.UntilSettledAsync(West, "Primary", 1);

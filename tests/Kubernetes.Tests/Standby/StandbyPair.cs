@@ -9,7 +9,7 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
         West = "west",
         Password = "correct-horse";
 
-    /// <summary>Creates the namespace with the root password.</summary>
+    /// <summary>Creates the namespace with the root password and the key of the sites.</summary>
     public async Task PrepareAsync()
     {
         await DeleteAsync("--wait=true");
@@ -23,7 +23,26 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
             @namespace,
             $"--from-literal=password={Password}"
         );
+        await Kubectl.RunAsync(
+            "create",
+            "secret",
+            "generic",
+            "sites",
+            "-n",
+            @namespace,
+            $"--from-literal=replication.key={Guid.NewGuid():n}"
+        );
     }
+
+    public Task CreateBackupVolumeAsync() =>
+        Kubectl.ApplyAsync(
+            $$"""
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: {name: backups, namespace: {{@namespace}} }
+            spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi} } }
+            """
+        );
 
     /// <param name="spec">Additional fields of the spec, each followed by a comma.</param>
     public Task ApplyAsync(string site, string spec) =>
@@ -36,10 +55,10 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
             """
         );
 
-    /// <summary>Returns the value of spec.replication for a cluster that follows a site.</summary>
-    public string Following(string site, string secret) =>
-        $"{{source: {{endpoints: ['https://{site}.{@namespace}.svc:2379'],"
-        + $" credentialsSecretRef: {{name: {secret}}}}}}}";
+    /// <summary>Returns the value of spec.replication for a site.</summary>
+    public string Replication(string site, string tlsSecret) =>
+        $"{{site: {site}, sites: [{SiteOf(East)}, {SiteOf(West)}], credentialsSecretRef: {{name: sites}},"
+        + $" tlsSecretRef: {{name: {tlsSecret}}}}}";
 
     /// <param name="spec">The fields to merge into the spec, as YAML.</param>
     public Task PatchAsync(string site, string spec) =>
@@ -74,6 +93,8 @@ sealed class StandbyPair(string @namespace) : IAsyncDisposable
         && current.GetInt32() == epoch;
 
     public async ValueTask DisposeAsync() => await DeleteAsync("--wait=false");
+
+    string SiteOf(string name) => $"{{name: {name}, endpoints: ['https://{name}.{@namespace}.svc:2379']}}";
 
     Task<string> DeleteAsync(string wait) =>
         Kubectl.RunAsync("delete", "namespace", @namespace, "--ignore-not-found", wait);

@@ -33,7 +33,6 @@ public sealed class FieldTests
     static readonly Dictionary<string, string> CoveredByOtherTests = new(StringComparer.Ordinal)
     {
         ["spec.paused"] = "A_paused_cluster_is_not_modified_even_if_a_member_fails",
-        ["spec.replication.source"] = nameof(SourceCredentialsTests.Only_the_entries_that_the_source_needs_are_sent),
         ["spec.replication.promotion"] = nameof(PromotionTests.Only_the_Failover_mode_promotes_without_the_primary),
         ["spec.replication.rejoin"] = nameof(
             StandbyTests.Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision

@@ -761,24 +761,19 @@ tests:
                 History is removed before half of its retention period has passed, so older changes can be undone only
                 from backups. Reduce the write rate, or increase --history-retention-bytes.
               runbook_url: operator/docs/runbooks.md#storeundowindowshort
-  - name: a lagging standby and a stuck tenant move alert, and a short copy and paused backups do not
+  - name: a lagging standby and a stuck tenant move alert, and a short copy does not
     interval: 1m
     input_series:
       - series: storecluster_replication_lag_seconds{job="etcd/s",pod="a"}
         values: 1 1 120x70
       - series: storecluster_replication_switching_over{job="etcd/s",pod="a",tenant="shop"}
         values: 1x70
+      - series: storecluster_replication_failed_check{job="etcd/s",pod="a",reason="InsufficientQuota"}
+        values: 1x70
       - series: storecluster_replication_copying{job="etcd/s",pod="a"}
         values: 1x20 0x50
-      - series: storecluster_replication_role{namespace="n",cluster="s",role="primary"}
-        values: 0x70
-      - series: storeoperator_cluster_condition{namespace="n",cluster="s",type="BackupReady",status="Unknown"}
-        values: 1x70
-      - series: store_backup_full_backups{namespace="n",cluster="s"}
-        values: 0x70
     alert_rule_test:
       - { alertname: StoreReplicationCopySlow, eval_time: 65m, exp_alerts: [] }
-      - { alertname: StoreBackupMissing, eval_time: 65m, exp_alerts: [] }
       - { alertname: StoreReplicationLagging, eval_time: 5m, exp_alerts: [] }
       - alertname: StoreReplicationLagging
         eval_time: 10m
@@ -790,6 +785,14 @@ tests:
                 A failover would lose the writes of this period, and a tenant move cannot finish. Check the source, the
                 network between the clusters, and the disks of the target.
               runbook_url: operator/docs/runbooks.md#storereplicationlagging
+      - alertname: StoreStandbyNotReady
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, reason: InsufficientQuota }
+            exp_annotations:
+              summary: The standby etcd/s fails the readiness check InsufficientQuota.
+              description: A failover to this cluster may not work. Run "store standby status" for the remedy.
+              runbook_url: operator/docs/runbooks.md#storestandbynotready
       - alertname: StoreSwitchoverStuck
         eval_time: 3m
         exp_alerts:

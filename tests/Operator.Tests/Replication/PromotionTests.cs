@@ -86,7 +86,7 @@ public sealed class PromotionTests
     [Fact]
     public void A_fenced_cluster_is_promoted_only_by_a_failover()
     {
-        var site = new Site(Site.Fenced() with { IsSuperseded = false }).Request(1);
+        var site = new Site(Site.Fenced()).Request(1);
         Assert.Null(site.Reconcile().Step);
         Assert.Equal(new PromoteStandby(true), site.Request(1, PromotionSpec.Failover).Reconcile().Step);
     }

@@ -7,20 +7,29 @@ using Operator.Core.Status;
 
 namespace Operator.Tests;
 
-/// <summary>A healthy cluster with a source, whose status carries over from one reconcile to the next.</summary>
+/// <summary>A healthy cluster with sites, whose status carries over from one reconcile to the next.</summary>
 sealed class Site(ReplicationState? state)
 {
-    public const string Version = "v1";
+    public static readonly ReplicationSpec Sites = new()
+    {
+        Site = "west",
+        Sites =
+        [
+            new() { Name = "east", Endpoints = ["https://east:2379"] },
+            new() { Name = "west", Endpoints = ["https://west:2379"] },
+        ],
+        CredentialsSecret = new() { Name = "sites" },
+    };
 
-    public static readonly ReplicationSourceSpec Source = new() { Endpoints = ["https://east:2379"] };
+    static readonly LinkState Link = new(LinkPhase.Following);
 
-    static readonly LinkState Link = new(LinkPhase.Following) { SourceVersion = Version };
-
-    public World World { get; } = new World().Bootstrapped(3);
+    public World World { get; } = new World().Spec(spec => spec with { Replication = Sites }).Bootstrapped(3);
 
     public ReplicationState? State { get; set; } = state;
 
-    public ReplicationSpec? Spec { get; set; } = new() { Source = Source };
+    public ReplicationSpec? Spec { get; set; } = Sites;
+
+    public Decision.Decline? SecretError { get; set; }
 
     public AuthObservation? Auth { get; set; }
 
@@ -32,7 +41,7 @@ sealed class Site(ReplicationState? state)
 
     public static ReplicationState Primary(long epoch = 0) => In(StoreRole.Primary, epoch);
 
-    public static ReplicationState Fenced(long epoch = 0) => In(StoreRole.Fenced, epoch) with { IsSuperseded = true };
+    public static ReplicationState Fenced(long epoch = 0) => In(StoreRole.Fenced, epoch);
 
     public Site Request(long epoch, string mode = PromotionSpec.Switchover)
     {
@@ -51,7 +60,7 @@ sealed class Site(ReplicationState? state)
         World.Spec(spec => spec with { Replication = Spec });
         for (var i = 0; i < 10; i++)
         {
-            var observed = new ReplicationObservation(State) { SourceVersion = Spec?.Source is null ? null : Version };
+            var observed = new ReplicationObservation(State) { SecretError = SecretError };
             var view = World.View().With(observed).With(Auth) with { ObservedAt = World.Now + Elapsed };
             var diagnosis = Planner.Diagnose(view);
             var plan = Planner.Decide(diagnosis);
@@ -71,6 +80,7 @@ sealed class Site(ReplicationState? state)
         new(role)
         {
             Revision = 70,
+            Epoch = epoch,
             Promotions = epoch == 0 ? [] : [new(epoch, 50, null, null, IsFailover: false)],
             Link = Link with { Phase = LinkPhase.Monitoring },
         };

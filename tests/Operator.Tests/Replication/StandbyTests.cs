@@ -1,3 +1,5 @@
+using System.Text;
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Auth;
 using Operator.Core.Model;
@@ -8,14 +10,14 @@ namespace Operator.Tests;
 
 public sealed class StandbyTests
 {
-    static readonly ReplicationState Empty = new(StoreRole.Primary) { Revision = 1 };
+    static readonly ReplicationState Empty = new(StoreRole.Waiting) { Revision = 1, Link = new(LinkPhase.Copying) };
 
     [Fact]
     public void A_new_standby_is_not_ready_until_it_follows_its_source()
     {
         var site = new Site(Empty);
-        Assert.Equal(new FollowSource(Site.Version), site.Reconcile().Step);
-        Assert.Equal(("False", ReplicationReasons.LinkPending), site.Condition(ConditionTypes.Ready));
+        Assert.Null(site.Reconcile().Step);
+        Assert.Equal(("False", ReplicationReasons.WaitingForSites), site.Condition(ConditionTypes.Ready));
         site.State = Site.Standby();
         site.ChangeLink(link => link with { Phase = LinkPhase.Copying, CopiedBytes = 10, TotalBytes = 40 });
         site.Reconcile();
@@ -28,18 +30,47 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void The_link_follows_the_spec_but_a_standby_keeps_its_link_and_a_manual_link_is_left_alone()
+    public void Only_a_primary_is_detached_or_restarts_without_its_sites()
     {
-        var site = new Site(Site.Standby());
-        site.ChangeLink(link => link with { SourceVersion = "old" });
-        Assert.IsType<FollowSource>(site.Reconcile().Step);
-        site.Spec = null;
-        Assert.Equal(ReplicationReasons.SourceRequired, Assert.Single(site.Reconcile().Blocked).Reason);
+        var site = new Site(Site.Standby()) { Spec = null };
+        site.World.Member(2, member => member.PodImage = "localhost/store:old");
+        var plan = site.Reconcile();
+        Assert.Null(plan.Step);
+        Assert.Contains(plan.Blocked, blocked => blocked.Reason == ReplicationReasons.SitesRequired);
         site.State = Site.Primary(1);
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
-        site.ChangeLink(link => link with { SourceVersion = "" });
-        Assert.Null(site.Reconcile().Step);
     }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("too short")]
+    public void No_member_restarts_with_an_unusable_key(string? key)
+    {
+        var secret = key is null
+            ? null
+            : new V1Secret
+            {
+                Data = new Dictionary<string, byte[]> { ["replication.key"] = Encoding.UTF8.GetBytes(key) },
+            };
+        var site = new Site(Site.Primary()) { SecretError = ReplicationKey.Check(Site.Sites, secret) };
+        site.World.Member(2, member => member.PodImage = "localhost/store:old");
+        Assert.Null(site.Reconcile().Step);
+        site.SecretError = null;
+        Assert.Equal(RuleNames.RollingUpdate, site.Reconcile().Rule);
+    }
+
+    [Fact]
+    public void A_standby_that_could_not_take_over_is_not_ready()
+    {
+        var site = new Site(Site.Standby() with { Obstacle = new(LinkProblemKind.InsufficientQuota, "too large") });
+        site.Reconcile();
+        Assert.Equal(("False", ReplicationReasons.NotPromotable), site.Condition(ConditionTypes.Ready));
+        Assert.False(site.Status.Replication!.Promotable);
+    }
+
+    [Fact]
+    public void A_failover_that_was_left_in_the_manifest_does_not_initialize_an_emptied_site() =>
+        Assert.Null(new Site(Empty).Request(1, PromotionSpec.Failover).Reconcile().Step);
 
     [Fact]
     public void A_primary_reports_its_failover_and_stays_ready_while_the_other_site_is_down()
@@ -55,12 +86,9 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void A_cluster_without_a_source_reports_that_it_was_fenced()
+    public void A_fenced_cluster_is_not_available()
     {
-        var site = new Site(Site.Primary() with { Link = null }) { Spec = null };
-        site.Reconcile();
-        Assert.Null(site.Status.Replication);
-        site.State = Site.Fenced() with { Link = null };
+        var site = new Site(Site.Fenced());
         site.Reconcile();
         Assert.Equal("Fenced", site.Status.Phase);
         Assert.Equal(("False", ReplicationReasons.Fenced), site.Condition(ConditionTypes.Available));
@@ -69,22 +97,16 @@ public sealed class StandbyTests
     [Fact]
     public void Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision()
     {
-        var site = new Site(Site.Standby())
-        {
-            Spec = new()
-            {
-                Source = Site.Source,
-                Rejoin = new() { Revision = 70 },
-            },
-        };
+        var site = new Site(Site.Standby()) { Spec = Site.Sites with { Rejoin = new() { Revision = 70 } } };
         Assert.Null(site.Reconcile().Step);
         site.State = Site.Fenced() with { Revision = 71, DivergedAfter = 60 };
         Assert.Null(site.Reconcile().Step);
         var message = Conditions.Find(site.Status.Conditions, ConditionTypes.Ready)!.Message;
-        Assert.Contains("store standby lost-writes", message, StringComparison.Ordinal);
         Assert.EndsWith("spec.replication.rejoin.revision to 71", message, StringComparison.Ordinal);
         site.Spec = site.Spec with { Rejoin = new() { Revision = 71 } };
-        Assert.Equal(new RejoinSource(71), site.Reconcile().Step);
+        Assert.Equal(new RejoinSource(site.Spec.Rejoin), site.Reconcile().Step);
+        site.ChangeLink(link => link with { RejoinsInPlace = false });
+        Assert.Null(site.Reconcile().Step);
     }
 
     [Fact]
@@ -113,6 +135,7 @@ public sealed class StandbyTests
             LoginSecretUid = "login",
             Root = new("root@1"),
             Enabled = false,
+            Agents = new() { SecretUid = "agents" },
         };
         var site = new Site(Site.Standby()) { Auth = auth };
         site.World.Spec(spec => Scenario.BackedUp(Scenario.WithAuth(spec), "backups"));
@@ -127,7 +150,9 @@ public sealed class StandbyTests
         );
         Assert.Null(site.Reconcile().Step);
         Assert.Equal("True", site.Condition(ConditionTypes.AuthReady).Status);
-        Assert.Equal(("Unknown", ReplicationReasons.Standby), site.Condition(ConditionTypes.BackupReady));
+        site.Auth = site.Auth with { Agents = auth.Agents with { DiffersFromSites = true } };
+        Assert.IsType<DeleteAgentSecret>(site.Reconcile().Step);
+        site.Auth = site.Auth with { Agents = auth.Agents };
         site.State = null;
         Assert.Null(site.Reconcile().Step);
         site.State = Site.Primary(1);

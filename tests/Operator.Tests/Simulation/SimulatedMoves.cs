@@ -74,7 +74,7 @@ sealed class SimulatedMoves(SimulatedUsers users)
         {
             Header = new(),
             Role = Role,
-            Epochs = { new Epoch { Number = Epoch } },
+            Latest = new Epoch { Number = Epoch },
             Tenants =
             {
                 moves.Select(move => new LinkStatus

@@ -44,9 +44,10 @@ public sealed class ReconnectBackoffTests
     [Tier2]
     public async Task A_client_that_keeps_writing_to_a_standby_reconnects_at_a_limited_rate()
     {
-        await using var primary = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
-        var flag = $"--standby-of={primary[0].ClientUrl}";
-        await using var standby = LoopbackCluster.Create(Product.Store, 1, (string?)null, flag);
+        await using var primary = LoopbackCluster.Create(Product.Store, 1);
+        await using var standby = LoopbackCluster.Create(Product.Store, 1);
+        SiteSettings.Apply([primary, standby]);
+        primary[0].Start();
         standby[0].Start();
         await new Protocol.Replication.ReplicationService.ReplicationServiceClient(
             standby[0].Channel

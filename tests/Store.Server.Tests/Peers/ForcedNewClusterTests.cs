@@ -18,20 +18,20 @@ public class ForcedNewClusterTests
     public void All_other_members_are_removed_by_committed_entries_in_a_new_term()
     {
         var start = Start([One, Two, Three], [], Entry(4), Entry(5));
-        var forced = ForcedNewCluster.Entries(start, Two)!;
-        Assert.Equal(["Remove 1", "Remove 3"], forced.Entries.Select(Text));
-        Assert.Equal([6UL, 7UL], forced.Entries.Select(entry => entry.Index.Value));
-        Assert.Equal(new HardState(new(8), NodeId.None, new(7)), forced.HardState);
+        var forced = ForcedNewCluster.Entries(start, Two, new())!;
+        Assert.Equal(["Recovery", "Remove 1", "Remove 3"], forced.Entries.Select(Text));
+        Assert.Equal([6UL, 7UL, 8UL], forced.Entries.Select(entry => entry.Index.Value));
+        Assert.Equal(new HardState(new(8), NodeId.None, new(8)), forced.HardState);
         var after = ForcedNewCluster.Append(start, forced);
-        Assert.Equal([4UL, 5UL, 6UL, 7UL], after.Entries.Select(entry => entry.Index.Value));
+        Assert.Equal([4UL, 5UL, 6UL, 7UL, 8UL], after.Entries.Select(entry => entry.Index.Value));
         Assert.Equal(forced.HardState, after.HardState);
     }
 
     [Fact]
     public void A_learner_promotes_itself_first() =>
         Assert.Equal(
-            ["Promote 3", "Remove 1"],
-            ForcedNewCluster.Entries(Start([One], [Three]), Three)!.Entries.Select(Text)
+            ["Recovery", "Promote 3", "Remove 1"],
+            ForcedNewCluster.Entries(Start([One], [Three]), Three, new())!.Entries.Select(Text)
         );
 
     [Fact]
@@ -44,16 +44,16 @@ public class ForcedNewClusterTests
             Change(5, ConfigChangeKind.AddLearner, Three),
             Change(6, ConfigChangeKind.Remove, Two)
         );
-        Assert.Equal(["Remove 3"], ForcedNewCluster.Entries(start, One)!.Entries.Select(Text));
+        Assert.Equal(["Recovery", "Remove 3"], ForcedNewCluster.Entries(start, One, new())!.Entries.Select(Text));
     }
 
     [Fact]
     public void No_entries_are_added_if_the_member_is_already_the_only_member() =>
-        Assert.Null(ForcedNewCluster.Entries(Start([One], []), One));
+        Assert.Null(ForcedNewCluster.Entries(Start([One], []), One, new()));
 
     [Fact]
     public void A_node_that_is_not_a_member_is_rejected() =>
-        Assert.Throws<BootException>(() => ForcedNewCluster.Entries(Start([One, Two], []), Three));
+        Assert.Throws<BootException>(() => ForcedNewCluster.Entries(Start([One, Two], []), Three, new()));
 
     /// <summary>
     /// Creates a Raft state in which the log starts after index 3, the applied index is 3 and the current term is 7.
@@ -71,6 +71,8 @@ public class ForcedNewClusterTests
 
     static string Text(Entry entry)
     {
+        if (entry.Kind == EntryKind.Normal)
+            return $"{Protocol.Replicated.Command.Parser.ParseFrom(entry.Data.Span).OperationCase}";
         var change = ConfigChange.Decode(entry.Data);
         return $"{change.Kind} {change.Node.Value}";
     }

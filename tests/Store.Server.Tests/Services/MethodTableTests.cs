@@ -85,7 +85,8 @@ public sealed class MethodTableTests : IDisposable
 
         void Check(RpcMethod row, string path, string outcome)
         {
-            if (outcome.Contains(Anonymous, StringComparison.Ordinal) == (row.Access == AccessRule.Public))
+            var denial = row.Access.AuthenticateLink is null ? Anonymous : "permission denied";
+            if (outcome.Contains(denial, StringComparison.Ordinal) == (row.Access == AccessRule.Public))
                 wrong.Add($"{path}: {outcome}");
         }
     }

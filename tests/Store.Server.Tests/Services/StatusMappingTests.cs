@@ -55,6 +55,7 @@ public class StatusMappingTests
         StoreError.NotPrimary,
         StoreError.StandbyCopying,
         StoreError.ClusterFenced,
+        StoreError.ClusterWaiting,
         StoreError.LinkNotFound,
         StoreError.LinkBusy,
         StoreError.LinkChanged,

@@ -50,9 +50,6 @@ sealed class LinkedSite : IAsyncDisposable
         Assert.Matches(pattern, Assert.Single(lines, line => !line.StartsWith("Waiting:", StringComparison.Ordinal)));
     }
 
-    public Task UntilStatusAsync(string text) =>
-        Wait.UntilAsync(async () => (await TryAsync("standby status")).Output.Contains(text, StringComparison.Ordinal));
-
     public async ValueTask DisposeAsync()
     {
         await Link.DisposeAsync();

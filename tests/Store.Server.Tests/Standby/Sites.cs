@@ -29,12 +29,15 @@ sealed record Sites(TenantCluster A, TenantCluster B) : IAsyncDisposable
         return new(started[0], started[1]);
     }
 
-    /// <summary>Makes B follow A, and waits until it has a revision.</summary>
-    public async Task FollowAsync(long revision, string tenant = "")
+    /// <summary>Starts to move a tenant from A to B, and waits until it has a revision.</summary>
+    public async Task FollowAsync(long revision, string tenant)
     {
         await LinksOfB.FollowAsync(new() { Tenant = tenant, Source = A.AsSource(tenant) }, Options);
         await LinksOfB.UntilFollowingAsync(revision, Token);
     }
+
+    public static async Task<string> KeysAsync(LoopbackSite site) =>
+        string.Join(' ', (await ListAsync(site.Root)).Select(pair => pair.Key.ToStringUtf8()));
 
     public static async Task<List<KeyValue>> ListAsync(UserClient client) =>
         [

@@ -17,21 +17,15 @@ public sealed class StandbyCommandTests
     [Fact]
     public async Task A_failback_lists_exactly_the_writes_that_a_failover_on_a_slow_link_lost()
     {
-        await using var a = await LinkedSite.StartAsync();
-        await using var b = await LinkedSite.StartAsync();
-        a.Link.Delay = b.Link.Delay = TimeSpan.FromMilliseconds(100);
-        var shop = await a.Cluster.CreateTenantAsync("shop");
-        await a.Cluster.Root.PutAsync("doomed");
-        await b.PrintsAsync($"standby follow {a.AsSource}", "is a standby of");
-        await b.UntilStatusAsync("following");
-        await a.PrintsAsync($"standby follow {b.AsSource}", "will become a standby of");
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        a.Proxies[0].Delay = b.Proxies[0].Delay = TimeSpan.FromMilliseconds(100);
+        var shop = await a.CreateTenantAsync("shop");
+        await b.UntilFollowingAsync(await a.Root.PutAsync("doomed"));
 
         var (acknowledged, failedOver) = await FailOverUnderWritesAsync(a, b, shop);
-        var deletion = await a.Cluster.Root.Kv.DeleteRangeAsync(
-            new() { Key = ByteString.CopyFromUtf8("doomed") },
-            Options
-        );
-        var (root, shopAtB) = (await b.Cluster.ConnectAsync("root"), await b.Cluster.ConnectAsync("shop"));
+        var deletion = await a.Root.Kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("doomed") }, Options);
+        var (root, shopAtB) = (b.As("root"), b.As("shop"));
         var replicated = (await ListAsync(root))
             .Concat(await ListAsync(shopAtB))
             .Select(pair => pair.Key.ToStringUtf8())
@@ -48,111 +42,94 @@ public sealed class StandbyCommandTests
             failedOver,
             StringComparison.Ordinal
         );
-        await b.PrintsAsync("standby promote --force", $"(?s)already the primary.*revision is {lost[0].Revision - 1} ");
+        Assert.Matches(
+            $"(?s)already the primary.*revision is {lost[0].Revision - 1} ",
+            await b.RunAsync("promote --force")
+        );
         await root.PutAsync("after-failover");
 
-        a.Link.Heal();
-        b.Link.Heal();
-        await a.UntilStatusAsync("Diverged");
-        Assert.Equal(lost, Parse(await a.RunAsync("standby lost-writes -o json")));
+        a.Proxies[0].Heal();
+        b.Proxies[0].Heal();
+        await a.UntilProblemAsync(ProblemReason.Diverged);
+        Assert.Equal(lost, Parse(await a.RunAsync("lost-writes -o json")));
 
-        var declined = await a.TryAsync("standby rejoin", input: "n\n");
+        var declined = await a.TryAsync("rejoin", input: "n\n");
         Assert.Equal(1, declined.ExitCode);
         Assert.Contains($"only this cluster has: {lost.Count} ", declined.Output, StringComparison.Ordinal);
-        await a.PrintsAsync("standby rejoin", "is a standby of", input: "y\n");
+        Assert.Matches("is a standby of", await a.RunAsync("rejoin", input: "y\n"));
         var expected = await ListAsync(root);
-        await a.PrintsAsync("standby promote", "No writes were lost");
-        Assert.Equal(expected, await ListAsync(await a.Cluster.ConnectAsync("root")));
-        await b.UntilStatusAsync("following");
+        Assert.Matches("No writes were lost", await a.RunAsync("promote"));
+        Assert.Equal(expected, await ListAsync(a.As("root")));
+        await b.UntilFollowingAsync(revision: 1);
     }
 
     [Fact]
     public async Task Lost_writes_masks_Secrets_and_reports_an_incomplete_list()
     {
-        await using var a = await LinkedSite.StartAsync();
-        await using var b = await LinkedSite.StartAsync();
-        await b.RunAsync($"standby follow {a.AsSource}");
-        await b.UntilStatusAsync("following");
-        a.Link.Partition();
-        await b.RunAsync("standby promote --force --yes");
-        await a.Cluster.Root.PutAsync("/registry/secrets/shop/db", "overwritten");
-        var revision = await a.Cluster.Root.PutAsync("/registry/secrets/shop/db", Secret);
-        await a.Cluster.Root.Kv.CompactAsync(new() { Revision = revision, Physical = true }, Options);
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        sites.Partition();
+        await b.RunAsync("promote --force --yes");
+        await a.Root.PutAsync("/registry/secrets/shop/db", "overwritten");
+        await a.Root.PutAsync("/registry/secrets/shop/db", Secret);
+        await a.RunAsync("erase-history --yes");
 
-        await a.FailsAsync("standby lost-writes", "has no lost writes");
-        await a.FailsAsync($"standby follow {b.AsSource}", "was saved, but replication is blocked by Diverged");
+        Assert.Matches("has no lost writes", await a.FailAsync("lost-writes"));
+        sites.Heal();
+        await a.UntilRoleAsync(ClusterRole.Fenced);
 
-        var table = (await a.TryAsync("standby lost-writes")).Succeeded();
+        var table = (await a.TryAsync("lost-writes")).Succeeded();
         Assert.Matches(@"put +/registry/secrets/shop/db +\(masked\)", table.Output);
         Assert.StartsWith("warning: the list is incomplete", table.Error, StringComparison.Ordinal);
-        var json = (await a.TryAsync("standby lost-writes -o json")).Succeeded();
+        var json = (await a.TryAsync("lost-writes -o json")).Succeeded();
         Assert.Matches(@"pin: .?\*\*\*", Parse(json.Output)[^1].Value);
         Assert.Contains("--reveal", json.Error, StringComparison.Ordinal);
-        Assert.Equal(Secret, Parse(await a.RunAsync("standby lost-writes -o json --reveal"))[^1].Value);
-        await b.PrintsAsync("standby detach", "Removed the link");
-        await b.PrintsAsync("standby status", "Source: +none");
+        Assert.Equal(Secret, Parse(await a.RunAsync("lost-writes -o json --reveal"))[^1].Value);
+        Assert.Matches("without --sites", await b.FailAsync("detach"));
+        b.Kill();
+        b.Member.Environment.Clear();
+        await b.StartAsync();
+        await b.UntilRoleAsync(ClusterRole.Primary);
+        Assert.Matches("no longer has sites", await b.RunAsync("detach"));
+        Assert.Matches("Site: +none", await b.RunAsync("status"));
     }
 
     [Fact]
     public async Task A_switchover_can_be_canceled_and_mistakes_name_their_remedy()
     {
-        await using var a = await LinkedSite.StartAsync();
-        await using var b = await LinkedSite.StartAsync();
-        await a.Cluster.Root.PutAsync("key");
-        await b.FailsAsync($"standby follow {a.Url}", $"cannot replicate {a.Url}: .* denied access");
-        await b.FailsAsync($"standby follow http://127.0.0.1:{Ports.Allocate()}", "cannot replicate .* is unavailable");
-        await b.FailsAsync($"standby follow {a.Url} --credentials-dir {a.Credentials}/..", "has no credentials");
-        await a.FailsAsync("standby rejoin --yes", "this cluster is the primary");
-        await b.RunAsync($"standby follow {a.AsSource}");
-        await b.UntilStatusAsync("following");
-        await b.FailsAsync("standby detach", "promote a standby");
-        await b.FailsAsync("tenant create shop", "^store tenant: [^(]*this cluster is a standby");
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        Assert.Matches("this cluster is the primary", await a.FailAsync("rejoin --yes"));
+        Assert.Matches("^store standby: [^(]*this cluster is a standby", await b.FailAsync("erase-history --yes"));
+        Assert.Matches("A switchover is possible", await b.RunAsync("promote --dry-run"));
 
         // A switchover takes several round trips, so the link is cut before it can complete.
-        var links = new ReplicationService.ReplicationServiceClient((await b.Cluster.ConnectAsync("root")).Invoker);
-        a.Link.Delay = TimeSpan.FromMilliseconds(400);
-        await links.PromoteAsync(new(), Options);
-        a.Link.Partition();
-        await b.PrintsAsync("standby status", "Link: +switching over");
-        a.Link.Delay = TimeSpan.Zero;
-        await b.PrintsAsync("standby cancel --force", "Canceled the switchover");
-        await b.PrintsAsync("standby cancel", "No switchover is pending");
-        await b.FailsAsync("standby promote", "use --force. The primary's writes after revision 2 ");
-        await a.Cluster.Root.PutAsync("key");
-    }
-
-    [Fact]
-    public async Task Follow_succeeds_although_the_copy_enables_authentication()
-    {
-        await using var primary = await LinkedSite.StartAsync();
-        await using var standby = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
-
-        var followed = await ManagedCluster.RunStoreAsync([
-            "standby",
-            "follow",
-            .. primary.AsSource.Split(' '),
-            "--endpoints",
-            standby.Endpoints,
-        ]);
-
-        Assert.Contains("is a standby of", followed.Succeeded().Output, StringComparison.Ordinal);
+        a.Proxies[0].Delay = TimeSpan.FromMilliseconds(400);
+        await b.Links.PromoteAsync(new(), Options);
+        a.Proxies[0].Partition();
+        Assert.Matches("Link: +switching over", await b.RunAsync("status"));
+        a.Proxies[0].Delay = TimeSpan.Zero;
+        Assert.Matches("Canceled the switchover", await b.RunAsync("cancel --force"));
+        Assert.Matches("No switchover is pending", await b.RunAsync("cancel"));
+        Assert.Matches("use --force. The primary's writes after revision 2 ", await b.FailAsync("promote"));
+        await a.Root.PutAsync("key");
     }
 
     /// <summary>The old primary keeps accepting writes until the failover is complete.</summary>
     static async Task<(List<Write> Acknowledged, string Output)> FailOverUnderWritesAsync(
-        LinkedSite a,
-        LinkedSite b,
+        LoopbackSite a,
+        LoopbackSite b,
         UserClient shop
     )
     {
         using var stop = new CancellationTokenSource();
         var acknowledged = new ConcurrentQueue<Write>();
-        var writers = Task.WhenAll(WriteAsync(a.Cluster.Root, ""), WriteAsync(shop, "shop"));
-        var standby = await b.Cluster.ConnectAsync("shop");
+        var writers = Task.WhenAll(WriteAsync(a.Root, ""), WriteAsync(shop, "shop"));
+        var standby = b.As("shop");
         await Wait.UntilAsync(async () => (await ListAsync(standby)).Count >= 50);
-        a.Link.Partition();
-        b.Link.Partition();
-        var output = await b.RunAsync("standby promote --force --yes");
+        a.Proxies[0].Partition();
+        b.Proxies[0].Partition();
+        var output = await b.RunAsync("promote --force --yes");
         await stop.CancelAsync();
         await writers;
         return ([.. acknowledged], output);

@@ -1,10 +1,6 @@
-using System.Net;
-using Google.Protobuf;
 using Grpc.Core;
-using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Xunit;
-using static Store.Protocol.Replication.ReplicationService;
 using static Store.Server.Tests.Sites;
 
 namespace Store.Server.Tests;
@@ -15,20 +11,24 @@ public sealed class StandbyTests
     [Fact]
     public async Task A_standby_has_the_revisions_users_tenants_and_leases_of_its_primary_and_only_serves_stale_reads()
     {
-        await using var sites = await StartAsync(b: ["--max-request-bytes=65536"]);
-        var (primary, standby) = (sites.A.Root, sites.B.Root);
-        var shop = await sites.A.CreateTenantAsync("shop");
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        b.Erase();
+        var primary = a.Root;
+        var shop = await a.CreateTenantAsync("shop");
         await shop.PutAsync("kept", "1", (await shop.Leases.LeaseGrantAsync(new() { ID = 7, TTL = 600 }, Options)).ID);
         await primary.PutAsync("a", "1");
         await primary.Kv.CompactAsync(new() { Revision = await primary.PutAsync("a", "2") }, Options);
         var copied = await primary.PutAsync("large", new string('x', 300_000));
-        await sites.FollowAsync(copied);
+        await b.StartAsync("--max-request-bytes=65536");
+        await b.UntilFollowingAsync(copied);
+        var standby = b.Root;
         using var watch = await WatchAsync(standby, copied + 1);
 
-        await (await sites.A.CreateTenantAsync("late")).PutAsync("b", "2");
+        await (await a.CreateTenantAsync("late")).PutAsync("b", "2");
         await shop.Leases.LeaseRevokeAsync(new() { ID = 7 }, Options);
         var last = await primary.PutAsync("large", new string('y', 300_000));
-        await sites.LinksOfB.UntilFollowingAsync(last, Token);
+        await b.UntilFollowingAsync(last);
 
         Assert.Equal(copied + 1, (await NextAsync(watch)).Events[0].Kv.ModRevision);
         Assert.Equal(await ListAsync(primary), await ListAsync(standby));
@@ -36,29 +36,32 @@ public sealed class StandbyTests
             (await primary.Maintenance.HashKVAsync(new(), Options)).Hash,
             (await standby.Maintenance.HashKVAsync(new(), Options)).Hash
         );
-        Assert.Equal("b", Assert.Single(await ListAsync(await sites.B.ConnectAsync("late"))).Key.ToStringUtf8());
+        Assert.Equal("b", Assert.Single(await ListAsync(b.As("late"))).Key.ToStringUtf8());
         await Wait.UntilAsync(async () =>
             (await standby.Tenants.GetAsync(new() { Name = "shop" }, Options)).Tenant.Leases == 0
         );
-        Assert.Contains("standby", await RejectedAsync(StatusCode.Unavailable, () => standby.PutAsync("a")));
+        Assert.Matches(
+            $"is a standby.*site a at {a.Urls[0]}",
+            await RejectedAsync(StatusCode.Unavailable, () => standby.PutAsync("a"))
+        );
         await RejectedAsync(StatusCode.Unavailable, () => standby.GetAsync("a"));
-        await RejectedAsync(StatusCode.Unavailable, () => sites.B.AddUserAsync("intruder"));
-        Assert.Equal(HttpStatusCode.OK, await PrimaryProbeAsync(sites.A.Members[0]));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await PrimaryProbeAsync(sites.B.Members[0]));
+        await RejectedAsync(StatusCode.Unavailable, () => b.CreateTenantAsync("intruder"));
+        Assert.Equal("""200 {"role":"primary","serving":true}""", await a.ProbeAsync());
+        Assert.Equal("""503 {"role":"standby","serving":false}""", await b.ProbeAsync());
     }
 
     [Fact]
     public async Task A_switchover_and_a_failback_lose_nothing_and_watches_resume()
     {
-        await using var sites = await StartAsync(sizeOfB: 3);
-        var (a, b) = (sites.A.Root, sites.B.Root);
+        await using var sites = await SiteGroup.StartAsync([1, 3]);
+        var (east, west) = sites;
+        var (a, b) = (east.Root, west.Root);
         var lease = await a.Leases.LeaseGrantAsync(new() { TTL = 600 }, Options);
-        await sites.FollowAsync(await a.PutAsync("leased", "", lease.ID));
-        await sites.LinksOfA.FollowAsync(new() { Source = sites.B.AsSource() }, Options);
+        await a.PutAsync("leased", "", lease.ID);
         var writing = WriteUntilRejectedAsync(a);
         using var ended = await WatchAsync(a, from: 0);
 
-        var promoted = await sites.LinksOfB.SwitchOverAsync("", Token);
+        var promoted = await west.Links.SwitchOverAsync("", Token);
 
         var acknowledged = await writing;
         Assert.Equal((ClusterRole.Primary, acknowledged), (promoted.Role, promoted.Epochs[^1].StartRevision));
@@ -72,141 +75,129 @@ public sealed class StandbyTests
         Assert.Equal("after", Assert.Single((await NextAsync(resumed)).Events).Kv.Key.ToStringUtf8());
         Assert.InRange((await b.Leases.LeaseTimeToLiveAsync(new() { ID = lease.ID }, Options)).TTL, 480, 602);
 
-        await sites.LinksOfA.UntilFollowingAsync(acknowledged + 1, Token);
-        Assert.Equal(2ul, (await sites.LinksOfA.SwitchOverAsync("", Token)).Epochs[^1].Number);
-        await sites.LinksOfB.UntilFollowingAsync(await a.PutAsync("back"), Token);
+        await east.Links.UntilFollowingAsync(acknowledged + 1, Token);
+        Assert.Equal(2ul, (await east.Links.SwitchOverAsync("", Token)).Epochs[^1].Number);
+        await west.Links.UntilFollowingAsync(await a.PutAsync("back"), Token);
         Assert.Equal(await ListAsync(a), await ListAsync(b));
     }
 
     [Fact]
-    public async Task A_standby_that_falls_behind_the_history_copies_again_and_survives_restarts()
+    public async Task A_failover_needs_force_and_the_former_primary_serves_nothing_when_it_returns()
     {
-        await using var sites = await StartAsync();
-        var (primary, member) = (sites.A.Root, sites.B.Members[0]);
-        await primary.PutAsync("deleted");
-        await sites.FollowAsync(await primary.PutAsync("changed", "1"));
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        var common = await a.Root.PutAsync("key", "replicated");
+        await b.UntilFollowingAsync(common);
+        sites.Partition();
+        await a.Root.PutAsync("key", "lost");
+        a.Kill();
+        sites.Heal();
 
-        member.Kill();
-        await primary.Kv.DeleteRangeAsync(new() { Key = ByteString.CopyFromUtf8("deleted") }, Options);
-        var compacted = await primary.PutAsync("changed", "2");
-        await primary.Kv.CompactAsync(new() { Revision = compacted, Physical = true }, Options);
-        member.Start();
-        await sites.LinksOfB.UntilFollowingAsync(compacted, Token);
-        member.Kill();
-        member.Start();
-        await sites.LinksOfB.UntilFollowingAsync(await primary.PutAsync("later"), Token);
+        Assert.Contains($"use --force. The primary's writes after revision {common} ", await b.FailAsync("promote"));
+        Assert.StartsWith("A failover is possible", await b.RunAsync("promote --force --dry-run"));
+        Assert.Equal(ClusterRole.Standby, (await b.StatusAsync()).Role);
+        var promoted = await b.Links.PromoteAsync(new() { Force = true }, Options);
 
-        Assert.Equal(await ListAsync(primary), await ListAsync(sites.B.Root));
-        Assert.Equal(ClusterRole.Primary, (await sites.LinksOfB.SwitchOverAsync("", Token)).Role);
-    }
-
-    [Fact]
-    public async Task A_failover_needs_force_and_fences_the_old_primary_when_it_returns()
-    {
-        await using var sites = await StartAsync();
-        var (a, b) = (sites.A.Root, sites.B.Root);
-        var lease = await a.Leases.LeaseGrantAsync(new() { TTL = 600 }, Options);
-        var common = await a.PutAsync("key", "replicated");
-        await sites.FollowAsync(common);
-        sites.B.Members[0].Kill();
-        await a.PutAsync("key", "lost", lease.ID);
-        sites.A.Members[0].Kill();
-        sites.B.Members[0].Start();
-        await sites.LinksOfB.UntilAsync(status => status.Cluster.Progress.Problem is not null, Token);
-
-        var message = await RejectedAsync(StatusCode.FailedPrecondition, async () =>
-            await sites.LinksOfB.PromoteAsync(new(), Options)
-        );
-        var promoted = await sites.LinksOfB.PromoteAsync(new() { Force = true }, Options);
-
-        Assert.Contains($"revision {common}", message);
-        Assert.Equal((true, common), (promoted.Epochs[^1].Forced, promoted.Epochs[^1].StartRevision));
-        using var stale = await WatchAsync(b, common + 2);
+        Assert.Equal((EpochCause.Failover, common), (promoted.Latest.Cause, promoted.Latest.StartRevision));
+        using var stale = await WatchAsync(b.Root, common + 2);
         Assert.Equal(promoted.Header.Revision, (await NextAsync(stale)).CompactRevision);
-        var latest = await b.PutAsync("new");
-        sites.A.Members[0].Start();
-        var fenced = await sites.LinksOfA.UntilAsync(status => status.IsSuperseded, Token);
-        Assert.Equal((ClusterRole.Fenced, common), (fenced.Role, fenced.DivergedAfter));
-        await RejectedAsync(StatusCode.Unavailable, () => ListAsync(a));
-        using var lost = sites.LinksOfA.LostWrites(new(), Options);
-        Assert.True(await lost.ResponseStream.MoveNext(Token));
-        Assert.Equal("lost", Assert.Single(lost.ResponseStream.Current.Writes).Event.Kv.Value.ToStringUtf8());
-
-        await sites.LinksOfA.FollowAsync(new() { Source = sites.B.AsSource() }, Options);
-        await sites.LinksOfA.UntilAsync(
-            status => status.Cluster.Progress.Problem?.Reason == ProblemReason.Diverged,
-            Token
-        );
-        var rejection = await RejectedAsync(StatusCode.FailedPrecondition, async () =>
-            await sites.LinksOfA.PromoteAsync(new() { Force = true }, Options)
-        );
-        Assert.Contains("two primaries", rejection);
-        await sites.LinksOfA.RejoinAsync(new() { Revision = common + 1 }, Options);
-        await sites.LinksOfA.UntilFollowingAsync(latest, Token);
-        Assert.Equal(await ListAsync(b), await ListAsync(a));
+        await b.Root.Auth.UserChangePasswordAsync(new() { Name = "root", Password = "changed" }, Options);
+        await b.Root.PutAsync("new");
+        // The first write arrives long before the sites have contact.
+        a.Proxies[0].Delay = b.Proxies[0].Delay = TimeSpan.FromMilliseconds(300);
+        await a.StartAsync("--site-startup-timeout=2m");
+        await RejectedAsync(StatusCode.Unavailable, () => a.Root.PutAsync("late"));
+        var fenced = await a.UntilRoleAsync(ClusterRole.Fenced);
+        a.Proxies[0].Delay = b.Proxies[0].Delay = TimeSpan.Zero;
+        Assert.Equal((common, common + 1), (fenced.DivergedAfter, fenced.Header.Revision));
+        Assert.Contains($"site b at {b.Urls[0]}", await RejectedAsync(StatusCode.Unavailable, () => ListAsync(a.Root)));
+        Assert.Contains("two primaries", await a.FailAsync("promote --force --yes"));
+        await a.RunAsync("rejoin --yes");
+        Assert.Equal(await ListAsync(b.Root), await ListAsync(a.Root));
     }
 
     [Fact]
-    public async Task A_source_with_another_identity_or_too_much_data_is_rejected_before_anything_changes()
+    public async Task A_restarted_primary_serves_and_alerts_when_its_standby_does_not_respond()
     {
-        await using var sites = await StartAsync(b: ["--quota-backend-bytes=1000000"]);
-        await sites.A.Root.PutAsync("large", new string('x', 1_200_000));
-        var (follow, untrusted) = (new FollowRequest { Source = sites.A.AsSource() }, sites.A.AsSource());
-        untrusted.Files["ca.crt"] = sites.B.AsSource().Files["ca.crt"];
-        Task<string> FollowAsync(StatusCode code, FollowRequest request) =>
-            RejectedAsync(code, async () => await sites.LinksOfB.FollowAsync(request, Options));
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        a.Kill();
+        b.Kill();
 
-        Assert.Contains("--quota-backend-bytes", await FollowAsync(StatusCode.ResourceExhausted, follow));
-        Assert.Contains("ca.crt", await FollowAsync(StatusCode.FailedPrecondition, new() { Source = untrusted }));
-        await FollowAsync(StatusCode.InvalidArgument, new() { Source = new() { Urls = { "store:2379" } } });
-        Assert.Contains(
-            "itself",
-            await FollowAsync(StatusCode.FailedPrecondition, new() { Source = sites.B.AsSource() })
-        );
-        await sites.B.Root.PutAsync("own", "data");
-        Assert.Contains("identity", await FollowAsync(StatusCode.FailedPrecondition, follow));
+        await a.StartAsync("--site-startup-timeout=1s");
 
-        Assert.Null((await sites.LinksOfB.StatusAsync(new(), Options)).Cluster);
-        Assert.Equal("data", await sites.B.Root.GetAsync("own"));
+        await a.Member.WaitForLogAsync("although another site has not responded");
+        await a.Root.PutAsync("key");
+        await a.UntilProblemAsync(ProblemReason.SourceUnreachable);
+        Assert.Equal(1, await a.MetricAsync("""blocked{reason="SourceUnreachable",tenant=""}"""));
     }
 
     [Fact]
-    public async Task Members_with_the_flag_hold_leases_until_promotion_and_stay_primary_after_a_restart()
+    public async Task Successive_failovers_to_isolated_standbys_share_no_revision_and_the_later_one_wins()
     {
-        await using var primary = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
-        await using var standby = LoopbackCluster.Create(
-            Product.Store,
-            1,
-            (string?)null,
-            $"--standby-of={primary[0].ClientUrl}"
-        );
-        var key = ByteString.CopyFromUtf8("leased");
-        var links = new ReplicationServiceClient(standby[0].Channel);
-        var (kv, leases) = (new KV.KVClient(standby[0].Channel), new Lease.LeaseClient(primary[0].Channel));
-        standby[0].Start();
-        await links.UntilFollowingAsync(1, Token);
-        await leases.LeaseGrantAsync(new() { ID = 1, TTL = 3 }, Options);
-        using (var renewals = leases.LeaseKeepAlive(Options))
+        await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
+        var (b, c) = (sites.All[1], sites.All[2]);
+        sites.Partition();
+        await b.RunAsync("promote --force --yes");
+        var seen = await b.Root.PutAsync("b");
+        await c.RunAsync("promote --force --yes");
+        var latest = await c.Root.PutAsync("c");
+
+        using var resumed = await WatchAsync(c.Root, seen + 1);
+        Assert.Equal(latest - 1, (await NextAsync(resumed)).CompactRevision);
+        sites.Heal();
+        await b.UntilProblemAsync(ProblemReason.Diverged);
+        await sites.All[0].UntilFollowingAsync(latest);
+        Assert.Equal("c first", await KeysAsync(sites.All[0]));
+    }
+
+    [Fact]
+    public async Task A_standby_whose_quota_is_too_small_reports_it_before_a_failover()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        b.Kill();
+        await b.StartAsync("--quota-backend-bytes=1000000");
+        await b.UntilAsync(status => status.Readiness.Warnings is [{ Reason: ProblemReason.LowerQuota }]);
+        Assert.Equal(1, await b.MetricAsync("promotable"));
+
+        await b.UntilFollowingAsync(await a.Root.PutAsync("large", new string('x', 1_200_000)));
+
+        Assert.Equal(0, await b.MetricAsync("promotable"));
+        Assert.Equal(1, await b.MetricAsync("""failed_check{reason="InsufficientQuota"}"""));
+        Assert.Matches("Promotable: +no", await b.RunAsync("status"));
+        Assert.Contains("--quota-backend-bytes", await b.FailAsync("promote --dry-run"));
+        a.Kill();
+        Assert.Contains("blocked by InsufficientQuota", await b.FailAsync("promote --force --yes"));
+        await b.RunAsync("promote --force --yes --ignore InsufficientQuota");
+    }
+
+    [Fact]
+    public async Task A_standby_holds_leases_until_its_promotion_and_stays_the_primary_after_a_restart()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        await a.Root.Leases.LeaseGrantAsync(new() { ID = 1, TTL = 3 }, Options);
+        using (var renewals = a.Root.Leases.LeaseKeepAlive(Options))
         {
-            await new KV.KVClient(primary[0].Channel).PutAsync(new() { Key = key, Lease = 1 }, Options);
-            var replicated = (await links.UntilFollowingAsync(2, Token)).Cluster.Progress.SyncedTimeMs;
+            var replicated = (await b.UntilFollowingAsync(await a.Root.PutAsync("leased", "", lease: 1)))
+                .Cluster
+                .Progress
+                .SyncedTimeMs;
             await Wait.UntilAsync(async () =>
             {
                 await renewals.RequestStream.WriteAsync(new() { ID = 1 }, Token);
                 await renewals.ResponseStream.MoveNext(Token);
-                return (await links.StatusAsync(new(), Options)).Cluster.Progress.SyncedTimeMs > replicated + 4_500;
+                return (await b.StatusAsync()).Cluster.Progress.SyncedTimeMs > replicated + 4_500;
             });
         }
 
-        Assert.Equal(2, (await links.SwitchOverAsync("", Token)).Epochs[^1].StartRevision);
-        await Wait.UntilAsync(async () => (await kv.RangeAsync(new() { Key = key }, Options)).Count == 0);
-        standby[0].Kill();
-        standby[0].Start();
-        await standby.WaitUntilReadyAsync(Token);
-        Assert.Equal(
-            4,
-            (await new KV.KVClient(standby[0].Channel).PutAsync(new() { Key = key }, Options)).Header.Revision
-        );
+        Assert.Equal(3, (await b.Links.SwitchOverAsync("", Token)).Latest.StartRevision);
+        await Wait.UntilAsync(async () => await b.Root.GetAsync("leased") is null);
+        b.Kill();
+        await b.StartAsync();
+        await b.UntilRoleAsync(ClusterRole.Primary);
+        Assert.Equal(5, await b.Root.PutAsync("key"));
     }
 
     /// <summary>Returns the last acknowledged revision.</summary>
@@ -223,12 +214,5 @@ public sealed class StandbyTests
                 return revision;
             }
         }
-    }
-
-    static async Task<HttpStatusCode> PrimaryProbeAsync(MemberProcess member)
-    {
-        using var http = new HttpClient(member.NewHandler());
-        using var response = await http.GetAsync(new Uri($"{member.ClientUrl}/primary"), Token);
-        return response.StatusCode;
     }
 }

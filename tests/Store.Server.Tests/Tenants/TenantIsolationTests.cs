@@ -179,7 +179,9 @@ public sealed class TenantIsolationTests(TenantIsolationTests.Fixture fixture)
     static async Task<List<string>> GetPagesAsync(AnyMethodClient client)
     {
         List<string> pages = [];
-        foreach (var route in ClientApi.Routes(_ => Task.CompletedTask, new(null!, default, null!), null!, null!))
+        foreach (
+            var route in ClientApi.Routes(_ => Task.CompletedTask, new(null!, default, null!), null!, null!, null!)
+        )
         {
             using var response = await client.Http.GetAsync(route.Path, Token);
             pages.Add($"{route.Path} {response.StatusCode} {await response.Content.ReadAsStringAsync(Token)}");

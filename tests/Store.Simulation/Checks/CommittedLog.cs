@@ -88,6 +88,8 @@ sealed class CommittedLog(SliceTracker? slices)
             ApplyConfigChange(ConfigChange.Decode(entry.Data));
         // The model sees only the commands of the cluster that serves it.
         var serves = before is null || before.ClusterKeyspace.ServesWrites;
+        if (serves && slices is not null)
+            Model.Tenants.OldestSlot = slices.State.View.Replication.OldestSlot;
         if (serves && step.Effective is { } effective)
             Apply(entry, effective, step.LacksSpaceAt);
         if (serves && step.Finished is { } finished)

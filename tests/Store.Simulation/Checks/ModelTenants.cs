@@ -74,6 +74,9 @@ sealed class ModelTenants
         Report = Report with { Removed = Report.Removed + 1 };
     }
 
+    /// <summary>The revision after which a standby needs the history.</summary>
+    public long OldestSlot { get; set; } = long.MaxValue;
+
     public void Compact(ModelTenant tenant, long revision) =>
         Raise(RegionsOf(tenant), revision, point: true, floor: false);
 
@@ -87,7 +90,10 @@ sealed class ModelTenants
                 ? restore.To.Revision
                 : long.MaxValue;
             if (floor)
-                region.Floor = Math.Max(region.Floor, Math.Min(revision, Math.Min(region.Point, held)));
+                region.Floor = Math.Max(
+                    region.Floor,
+                    Math.Min(Math.Min(revision, OldestSlot), Math.Min(region.Point, held))
+                );
         }
     }
 

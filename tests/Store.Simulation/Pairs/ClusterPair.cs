@@ -82,6 +82,8 @@ sealed class ClusterPair
 
     public World Other(World cluster) => Clusters[cluster == Clusters[0] ? 1 : 0];
 
+    public string SiteOf(World cluster) => cluster == Clusters[0] ? "a" : "b";
+
     public ulong NewId() => (ulong)Random.NextInt64(1, long.MaxValue);
 
     /// <summary>Returns a random running member, or <c>null</c> if there is none.</summary>

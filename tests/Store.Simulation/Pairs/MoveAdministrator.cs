@@ -115,7 +115,7 @@ sealed class MoveAdministrator(ClusterPair pair) : IAdministrator
         if (Home is not { } home)
             return;
         using var pinned = home.Committed.Reference.View.Pin();
-        if (ChangeReader.Describe(pinned, new() { Tenant = Name }, out var source) != StoreError.None)
+        if (ChangeReader.Describe(pinned, new() { Tenant = Name }, nowMs: 0, out var source) != StoreError.None)
             return;
         var create = new CreateLink
         {

@@ -60,7 +60,11 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
     public bool TryCheckLostWrites(World cluster, SimMember member)
     {
         var (view, model) = (member.Replica.State.View, cluster.Committed.Model);
-        if (member.Model != model || view.Incomplete is not null || Lineage.DivergedAfter(view) is not { } common)
+        if (
+            member.Model != model
+            || view.Incomplete is not null
+            || view.Replication.Cluster?.Link.Divergence?.CommonRevision is not { } common
+        )
             return false;
         if (common != Math.Min(abandoned[model], view.Revision.Value))
             throw new SimulationFailureException($"the clusters diverged after {abandoned[model]}, not after {common}");
@@ -112,7 +116,7 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
         if (command.Fence?.Attempt is not null)
             pair.Link.OnFenced();
         foreach (var link in log.Reference.View.Replication.Links.Values)
-            CheckProblem(log, link.Link.SwitchoverFailure ?? link.Progress.Problem);
+            CheckProblem(log, link.Link.SwitchoverFailure ?? link.Problem);
         if (pair.Options.Pair == PairScenario.Move)
             OnTenantChanged(log, other, before, command);
         else
@@ -131,13 +135,20 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
     void OnClusterChanged(CommittedLog log, CommittedLog other, StateView before, ReplicationCommand command)
     {
         var view = log.Reference.View;
+        if (command.Rollback is not null && view.Replication.Role == ClusterRole.Waiting)
+            throw new SimulationFailureException($"a primary that has lost nothing accepted {command}");
+        if (HasData(before) && !HasData(view) && before.Replication.Cluster is { Link.Consent: not { InPlace: true } })
+            throw new SimulationFailureException($"a site gave up its only copy with {command}");
         if (command.Step?.Promote is not null)
             OnSwitchover(log, other);
-        else if (command.FailOver is not null && before.Replication.Role != ClusterRole.Primary)
+        else if (
+            command.FailOver is not null
+            && before.Replication is { Role: not ClusterRole.Primary, Latest: not null }
+        )
             OnFailover(log, before);
         else if (command.Unfence is not null && before.Replication.Role != view.Replication.Role)
             Report.LiftedFences++;
-        if (Lineage.Of(view) is [.., var epoch] && !models.TryAdd(epoch.Id, log.Model))
+        if (view.Replication.Epochs is [.., var epoch] && !models.TryAdd(epoch.Id, log.Model))
             log.Model = models[epoch.Id];
         if (view.Replication.Role == ClusterRole.Primary && IsPrimary(other) && other.Model == log.Model)
             throw new SimulationFailureException($"both clusters accept writes after {command}");
@@ -148,7 +159,10 @@ sealed class PairCheck(ClusterPair pair, LeaseCheck leases)
             CheckStandby(view, log.Model);
     }
 
-    static bool IsPrimary(CommittedLog log) => log.Reference.View.Replication.Role == ClusterRole.Primary;
+    static bool HasData(StateView view) => SiteExchange.Describe(view, nowMs: 0).HasCompleteData;
+
+    static bool IsPrimary(CommittedLog log) =>
+        log.Reference.View.Replication is { Role: ClusterRole.Primary, Cluster: not null };
 
     static void CheckStandby(StateView view, ClusterModel model)
     {

@@ -38,11 +38,11 @@ sealed class SimLinkRunner(ClusterPair pair, World cluster, SimMember member)
         target.Post(state => _ = FollowAsync(target, link!.Tenant), null);
     }
 
-    static Job JobOf(LinkState link) =>
+    Job JobOf(LinkState link) =>
         new(
             link.Link.Id,
             link.IsCanceling ? (link.Link.Intent, link.Link.IsFencing) : null,
-            link.Link.Stage == LinkStage.Monitoring
+            member.Replica.State.View.Replication.Latest?.Id
         );
 
     async Task FollowAsync(SimTarget target, uint tenant)
@@ -50,7 +50,15 @@ sealed class SimLinkRunner(ClusterPair pair, World cluster, SimMember member)
         using var source = new SimSource(pair, pair.Other(cluster), target, tenant == 0 ? "" : MoveAdministrator.Name);
         try
         {
-            await new LinkWorker(source, target, tenant).RunAsync(CancellationToken.None);
+            using var sites = new OtherSites(
+                new Dictionary<string, IChangeSource> { [pair.SiteOf(pair.Other(cluster))] = source }
+            )
+            {
+                IsFirstSite = cluster == pair.Clusters[0],
+            };
+            LinkWorker worker = tenant == 0 ? new SiteWorker(sites, target) : new MoveWorker(source, target, tenant);
+            while (target.View.Replication.Links.ContainsKey(tenant))
+                await worker.RunOnceAsync(CancellationToken.None);
         }
         catch (EngineException)
         {
@@ -63,5 +71,5 @@ sealed class SimLinkRunner(ClusterPair pair, World cluster, SimMember member)
         }
     }
 
-    sealed record Job(ulong Link, (LinkIntent, bool)? Cancellation, bool IsMonitoring);
+    sealed record Job(ulong Link, (LinkIntent, bool)? Cancellation, ulong? LatestEpoch);
 }

@@ -21,15 +21,33 @@ sealed class SimSource(ClusterPair pair, World source, SimTarget target, string 
 
     Bug Bug => pair.Options.Bug;
 
-    public async Task<SourceInfo> DescribeAsync(long checksumRevision, CancellationToken cancellationToken)
-    {
-        var request = new DescribeRequest { Tenant = tenant, ChecksumRevision = checksumRevision };
-        return Require(
-            await ReadAsync(
-                (PinnedView pinned, out SourceInfo info) => ChangeReader.Describe(pinned, request, out info)
-            )
-        );
-    }
+    public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken) =>
+        Require(await CallAsync<SourceInfo>(pair.Link.Send, (member, respond) => member.ReadIndex(error =>
+                {
+                    if (
+                        error == StoreError.None
+                        && request.Caller is { } caller
+                        && SiteExchange.Learn(member.Replica.State.View, caller, ((IChangeTarget)target).NewEpoch)
+                            is { } command
+                    )
+                        member.Propose(command, Describe);
+                    else
+                        Describe(error);
+
+                    void Describe(StoreError failure) =>
+                        respond(
+                            failure != StoreError.None
+                                ? (failure, null)
+                                : Serve(member, (PinnedView pinned, out SourceInfo info) =>
+                                    ChangeReader.Describe(
+                                        pinned,
+                                        new(request) { Tenant = tenant },
+                                        source.WallClocks.Read(default).WallMs,
+                                        out info
+                                    )
+                                )
+                        );
+                })));
 
     public async IAsyncEnumerable<ChangeBatch> CopyAsync(
         SourceIdentity identity,

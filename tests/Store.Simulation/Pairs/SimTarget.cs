@@ -22,7 +22,7 @@ sealed class SimTarget(ClusterPair pair, World cluster, SimMember member) : Sync
 
     public StateView View => member.Replica.State.View;
 
-    public long QuotaBytes => 0;
+    public Capacity Capacity => new(QuotaBytes: 0, FreeDiskBytes: long.MaxValue);
 
     /// <summary>The limit is small enough that batches are split, and that single revisions need fragments.</summary>
     public int MaxBatchBytes { get; } = pair.Random.Next(150, 2_000);

@@ -13,14 +13,30 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
         pair.Clusters.Any(cluster =>
             ViewOf(cluster) is { Replication: { Role: ClusterRole.Primary, Cluster: not null } } primary
             && ViewOf(pair.Other(cluster)) is { Replication.Cluster: { } link } standby
-            && link is { Link: { Stage: LinkStage.Following, Intent: LinkIntent.Follow }, Progress.Problem: null }
+            && link
+                is {
+                    Link: { Stage: LinkStage.Following, Intent: LinkIntent.Follow, Copy: null, Consent: null },
+                    Problem: null
+                }
+            && link.Link.Verification is not null
             && standby.Revision == primary.Revision
             && LeasesOf(cluster).SequenceEqual(LeasesOf(pair.Other(cluster)))
-            && Lineage.Compare(Lineage.Of(standby), Lineage.Of(primary)) == LineageRelation.Same
+            && standby.Replication.Epochs.SequenceEqual(primary.Replication.Epochs)
         );
 
-    public IEnumerable<Command> SetupOf(World cluster) =>
-        cluster == pair.Clusters[0] ? [] : [new() { Replication = new() { Create = new() { Id = pair.NewId() } } }];
+    /// <summary>The first site is initialized explicitly, so that its clients need not wait for the link.</summary>
+    public IEnumerable<Command> SetupOf(World cluster)
+    {
+        var join = new JoinSites
+        {
+            Link = pair.NewId(),
+            Site = pair.SiteOf(cluster),
+            Others = { pair.SiteOf(pair.Other(cluster)) },
+        };
+        yield return new() { Replication = new() { Join = join } };
+        if (cluster == pair.Clusters[0])
+            yield return new() { Replication = FailOver(cluster) };
+    }
 
     public void Act()
     {
@@ -38,11 +54,15 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
             case 9:
                 Request(cluster, new() { Cancel = new() });
                 break;
-            case 10 when pair.Random.Next(4) == 0 && IsStandby(cluster):
+            case 10 when pair.Random.Next(2) == 0 && IsStandby(cluster):
                 Rejoin(cluster);
                 break;
+            case 13 or 14:
+                // The history for the standby has reached its limit.
+                Propose(pair.Other(cluster), new() { Retain = new() { Site = pair.SiteOf(cluster) } });
+                break;
             case 11 or 12 when pair.Options.Pair == PairScenario.Failover && CanFailOver(cluster):
-                Propose(cluster, new() { FailOver = new() { Id = pair.NewId() } });
+                Propose(cluster, FailOver(cluster));
                 break;
         }
     }
@@ -50,13 +70,8 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
     public void Recover()
     {
         foreach (var cluster in pair.Clusters)
-        {
-            var view = ViewOf(cluster);
-            if (view.Replication.Cluster is null)
-                Follow(cluster);
-            else if (Lineage.DivergedAfter(view) is not null && pair.Check.IsAbandoned(cluster))
+            if (ViewOf(cluster).Replication.Cluster is { Link.Divergence: not null } && pair.Check.IsAbandoned(cluster))
                 RejoinAfterFailover(cluster);
-        }
     }
 
     public void SwitchOverWhile(Func<bool> condition)
@@ -73,24 +88,17 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
 
     static bool IsStandby(World cluster) => ViewOf(cluster).Replication.Role == ClusterRole.Standby;
 
-    /// <summary>A standby that has missed the previous failover could choose the same revision.</summary>
+    /// <summary>The model can fork only from the current history. SiteStateTests covers the other cases.</summary>
     bool CanFailOver(World cluster) => IsStandby(cluster) && !pair.Check.IsAbandoned(cluster);
 
-    void Follow(World cluster)
-    {
-        if (Lineage.Of(ViewOf(pair.Other(cluster))) is [var origin, ..])
-            Propose(
-                cluster,
-                new()
-                {
-                    Create = new()
-                    {
-                        Id = pair.NewId(),
-                        Identity = new() { Origin = origin.Id },
-                    },
-                }
-            );
-    }
+    ReplicationCommand FailOver(World cluster) =>
+        new()
+        {
+            FailOver = new SiteSurvey([]).ForkFor(
+                ViewOf(cluster).Replication,
+                new() { Id = pair.NewId(), PromotedTimeMs = pair.Schedule.Now / 1000 }
+            ),
+        };
 
     void RejoinAfterFailover(World cluster)
     {
@@ -101,8 +109,19 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
 
     void Rejoin(World cluster)
     {
-        if (ViewOf(pair.Other(cluster)).Replication.Role == ClusterRole.Primary)
-            Request(cluster, new() { Rejoin = new() { Revision = ViewOf(cluster).Revision.Value } });
+        if (
+            ViewOf(pair.Other(cluster)).Replication is not { Role: ClusterRole.Primary, Latest: { } epoch }
+            || ViewOf(cluster).Replication.Cluster?.Link.Consent is not null
+        )
+            return;
+        var consent = new Consent { Epoch = epoch.Id, InPlace = pair.Random.Next(4) == 0 };
+        Request(
+            cluster,
+            new()
+            {
+                Rejoin = new() { Revision = ViewOf(cluster).Revision.Value, Consent = consent },
+            }
+        );
     }
 
     void Request(World cluster, LinkRequest request) => Propose(cluster, new() { Request = request });

@@ -28,6 +28,7 @@ public sealed class CommandTableTests
         Operation.RevisionTime,
         Operation.Incarnation,
         Operation.NextSlice,
+        Operation.Recovery,
     ];
 
     static IEnumerable<FieldDescriptor> OperationFields => Command.Descriptor.Oneofs.Single().Fields;
@@ -90,6 +91,8 @@ public sealed class CommandTableTests
         AssertExceptions([.. Local, Operation.Replication], StoreError.ClusterFenced, machine =>
         {
             machine.Run(new() { Incarnation = new() { Value = 5 } });
+            machine.Run(new() { Replication = new() { Join = new() { Site = "a" } } });
+            machine.Run(new() { Replication = new() { FailOver = new() { Epoch = new() { Id = 5 } } } });
             var fence = new Protocol.Replication.FenceRequest
             {
                 Identity = new() { Epoch = 5 },

@@ -29,17 +29,13 @@ public sealed class KeyspaceStateTests
         );
 
     [Fact]
-    public void A_member_that_was_started_as_a_standby_serves_nothing_until_it_follows_or_is_promoted()
+    public void A_site_serves_nothing_while_its_epoch_has_no_rank()
     {
-        var following = Links(new() { Stage = LinkStage.Following });
-        var promoted = Links(new() { Stage = LinkStage.Monitoring, WasPromoted = true });
-
+        var links = Links(new() { Stage = LinkStage.Monitoring }).Links;
         Assert.Equal(
-            new KeyspaceState(NotPrimary, NotPrimary, NotPrimary),
-            KeyspaceState.OfCluster(ReplicationView.Empty, hasStandbyFlag: true)
+            new KeyspaceState(ClusterWaiting, ClusterWaiting, ClusterWaiting),
+            KeyspaceState.OfCluster(new ReplicationView(new() { Epochs = { new Epoch() } }, links))
         );
-        Assert.True(KeyspaceState.OfCluster(following, hasStandbyFlag: true).ServesLocalReads);
-        Assert.Equal(Serving, KeyspaceState.OfCluster(promoted, hasStandbyFlag: true));
     }
 
     [Theory]
@@ -80,7 +76,11 @@ public sealed class KeyspaceStateTests
 
     static ReplicationView Links(Link link, bool isFenced = false) =>
         new(
-            new ReplicationRecord { Fence = isFenced ? new FenceRequest() : null },
+            new ReplicationRecord
+            {
+                Epochs = { new Epoch { Rank = new() } },
+                Fence = isFenced ? new FenceRequest() : null,
+            },
             ImmutableSortedDictionary<uint, LinkState>.Empty.Add(0, LinkState.New(tenant: 0, link))
         );
 

@@ -4,7 +4,7 @@ namespace Store.State.Tests;
 
 /// <summary>
 /// Checks roles.pml with Spin. The model defines the default bounds: two clusters, two writes, one switchover attempt
-/// and one fault. It describes the protocol of standby-proposal.md, which the store implements only in part.
+/// and one fault. See store/docs/design/sites.md.
 /// </summary>
 [Tier2]
 public sealed class RolesModelTests(ITestOutputHelper output)
@@ -28,7 +28,7 @@ public sealed class RolesModelTests(ITestOutputHelper output)
     /// <summary>Each case stays within bounds for which the complete protocol is checked above.</summary>
     [Theory]
     [InlineData("NO_CATCH_UP FAULTS=0", SwitchoverKeepsWrites)]
-    [InlineData("NO_FINAL_REVISION", SwitchoverKeepsWrites)]
+    [InlineData("NO_EPOCH_IN_PULL", SwitchoverKeepsWrites)]
     [InlineData("NO_EXCLUSIVE_FENCE CLUSTERS=3 FAULTS=0 ATTEMPTS=2", OneClusterServes)]
     [InlineData("NO_FENCE_OWNER CLUSTERS=3 FAULTS=0 ATTEMPTS=2", OneClusterServes)]
     [InlineData("NO_RECORDED_CANCELLATION FAULTS=0", OneClusterServes)]
@@ -36,7 +36,7 @@ public sealed class RolesModelTests(ITestOutputHelper output)
     [InlineData("NO_TOTAL_ORDER FAULTS=2 ATTEMPTS=0", ContactLeavesOnePrimary)]
     [InlineData("NO_RANK_IN_REQUEST", ContactLeavesOnePrimary)]
     [InlineData("NO_WAIT_WHEN_EMPTY", OneClusterServes)]
-    [InlineData("NO_ANNOUNCEMENT FAULTS=2 ATTEMPTS=0", OneClusterServes)]
+    [InlineData("NO_WAIT_FOR_REPAIR FAULTS=2 ATTEMPTS=0", OneClusterServes)]
     [InlineData("NO_YIELDING", PrimaryIsKept)]
     [InlineData("NO_REPEATED_ROUND CLUSTERS=3 WRITES=0", PrimaryIsKept)]
     [InlineData("NO_WAIT_FOR_SWITCHOVER CLUSTERS=3 WRITES=0", PrimaryIsKept)]

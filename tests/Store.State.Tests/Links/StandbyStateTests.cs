@@ -18,7 +18,13 @@ public sealed class StandbyStateTests
 
     readonly Machine standby = new(new() { ValueCacheBytes = 512 << 10, SliceKeys = SliceKeys });
 
-    public StandbyStateTests() => Run(new() { Create = new() { Id = 1 } });
+    public StandbyStateTests() =>
+        Run(
+            new()
+            {
+                Join = new() { Link = 1, Site = "b" },
+            }
+        );
 
     LinkState Link => standby.View.Replication.Cluster!;
 
@@ -109,7 +115,7 @@ public sealed class StandbyStateTests
                 Assert.Equal(StoreError.KeysLocked, standby.Range("a").Error);
                 Assert.Equal(StoreError.None, standby.Range("z").Error);
                 Assert.Equal(before, standby.Dump(standby.View.CompleteRevision.Value));
-                Assert.Equal(StoreError.KeysLocked, Run(new() { FailOver = new() { Id = 9 } }));
+                Assert.Equal(StoreError.KeysLocked, FailOver());
             }
         }
 
@@ -125,7 +131,7 @@ public sealed class StandbyStateTests
     {
         Copy(SourceWith("a", "b"));
         var full = Backup(default);
-        Run(new() { FailOver = new() { Id = 9 } });
+        FailOver();
         standby.Put("c");
         var chain = new BackendChain([full, Backup(full.To)], standby.View.Revision) { KeepsHistory = true };
 
@@ -133,7 +139,7 @@ public sealed class StandbyStateTests
         StateRestore.Run(chain.Read, new(BumpRevision: 0, MarkCompacted: false), engine);
 
         Assert.Equal(standby.Dump(), new Machine(engine: engine).Dump());
-        Assert.Equal([5ul, 9ul], BackendChanges.EpochsOf(chain.Read).Select(epoch => epoch.Id));
+        Assert.Equal([5ul, 9ul], BackendRows.Replication(chain.Read).Epochs.Select(epoch => epoch.Id));
         Assert.Equal(2, standby.View.Replication.RevisionBefore(standby.View.Revision, writes: 2).Value);
     }
 
@@ -156,7 +162,7 @@ public sealed class StandbyStateTests
         source.Create("shop", user: "successor");
         Assert.Equal(StoreError.None, Step(new() { Batch = new() { Auth = Pull(source).Auth } }));
 
-        Assert.Equal(StoreError.None, Run(new() { FailOver = new() { Id = 9 } }));
+        Assert.Equal(StoreError.None, FailOver());
 
         standby.Reopen();
         Assert.Equal((TenantState.Deleting, 1), (standby.Tenant("deleted-1").State, standby.Usage("deleted-1").Keys));
@@ -174,7 +180,7 @@ public sealed class StandbyStateTests
         Copy(SourceWith("a"));
         Step(new() { Progress = new() { SourceRevision = long.MaxValue } });
 
-        Assert.Equal(StoreError.None, Run(new() { FailOver = new() { Id = 9 } }));
+        Assert.Equal(StoreError.None, FailOver());
 
         standby.Put("b", "b");
         Assert.Equal("a=a b=b", standby.Restored().Dump());
@@ -210,13 +216,36 @@ public sealed class StandbyStateTests
         return new(name => buckets.GetValueOrDefault(name) ?? [], pinned.View.Revision);
     }
 
+    StoreError FailOver() =>
+        Run(
+            new()
+            {
+                FailOver = new()
+                {
+                    Epoch = new() { Id = 9 },
+                    AfterEpoch = 5,
+                },
+            }
+        );
+
     void Copy(Machine source)
     {
+        source.Run(new() { Replication = new() { Join = new() { Site = "a" } } });
         using var pinned = source.View.Pin();
-        ChangeReader.Describe(pinned, new(), out var info);
-        Assert.Equal(StoreError.None, Step(new() { BeginCopy = info }));
+        ChangeReader.Describe(pinned, new(), nowMs: 0, out var info);
+        Assert.Equal(
+            StoreError.None,
+            Step(
+                new()
+                {
+                    BeginCopy = new() { Source = info, IsStaged = !standby.View.Replication.IsCopying },
+                }
+            )
+        );
         foreach (var batch in ChangeReader.Open(pinned, Lineage.IdentityOf(info))!.Copy())
             Assert.Equal(StoreError.None, Step(new() { Batch = batch }));
+        while (Link.IsInstalling)
+            Assert.Equal(StoreError.None, Step(new() { Install = true }));
     }
 
     ChangeBatch Pull(Machine source)

@@ -1,5 +1,5 @@
 /*
- * A model of roles, epochs and fencing between clusters, as proposed in store/docs/design/standby-proposal.md.
+ * A model of roles, epochs and fencing between clusters, as described in store/docs/design/sites.md.
  * RolesModelTests checks it. To read a counterexample, copy this file to an empty directory and run:
  *
  *     spin -DNO_CATCH_UP -run roles.pml
@@ -47,7 +47,7 @@
 #define RankOf(block, id) ((block) * 64 + (15 - (id)) * 4)
 #define BlockOf(rank) ((rank) / 64)
 
-mtype = { Primary, Fenced, Standby, Waiting };
+mtype = { Primary, Fenced, Superseded, Standby, Waiting };
 mtype = { Fencing, CatchingUp, Canceling };
 
 typedef Epoch {
@@ -69,7 +69,7 @@ typedef Cluster {
     byte revision;
     byte data;      /* The set of writes that it contains. */
     short known;    /* The highest rank that it has seen. */
-    byte awaited;   /* The clusters that must still respond before it serves, or before it stops waiting. */
+    byte awaited;   /* The clusters that must still respond before it stops waiting. */
     byte fence;     /* The attempt for which it is fenced. */
     byte canceled;  /* The attempts that can no longer fence it. */
     byte attempt;   /* Its own switchover. */
@@ -103,10 +103,9 @@ hidden byte PrimaryIsKept, NoFenceRemains, Reached;
 #define Rank(i) epochs[c[i].epoch].rank
 #define Origin(i) epochs[c[i].epoch].origin
 #define IsPrimary(i) (c[i].role == Primary)
-#define Serves(i) (IsPrimary(i) && c[i].awaited == 0)
 #define IsSwitching(i) (c[i].attempt != NONE)
 #define OwnsEpoch(i) (IsPrimary(i) || c[i].role == Fenced)
-#define CanFollow(i, j) (c[i].role == Standby && c[j].epoch != NONE && Rank(j) != 0 && Rank(j) == c[i].known)
+#define CanFollow(i, j) (!OwnsEpoch(i) && c[i].role != Waiting && OwnsEpoch(j) && Rank(j) == c[i].known)
 
 inline Assign(to, from) {
     c[to].role = c[from].role; c[to].epoch = c[from].epoch; c[to].revision = c[from].revision;
@@ -117,7 +116,7 @@ inline Assign(to, from) {
 
 inline EndAttempt(i) { c[i].attempt = NONE; c[i].phase = NONE; c[i].final = 0 }
 
-inline Become(i, next) { c[i].role = next; c[i].fence = NONE }
+inline Become(i, next) { c[i].role = next; c[i].fence = NONE; c[i].awaited = (next == Waiting -> Others(i) : 0) }
 
 inline Clear(i) {
     Become(i, Standby);
@@ -180,10 +179,19 @@ inline Learn(i, j) {
 #ifndef NO_REPEATED_ROUND
         When(c[i].role == Waiting, c[i].awaited = Others(i));
 #endif
-        When(OwnsEpoch(i), Become(i, Standby))
+        EndAttempt(i);
+        When(OwnsEpoch(i), Become(i, Superseded))
     :: else
     fi
 }
+
+#if defined(NO_WAIT_FOR_SWITCHOVER)
+#define MayBecomePrimary(j) (c[j].role == Waiting)
+#elif defined(NO_WAIT_FOR_REPAIR)
+#define MayBecomePrimary(j) (IsSwitching(j))
+#else
+#define MayBecomePrimary(j) (IsSwitching(j) || c[j].role == Waiting)
+#endif
 
 inline Contact(i, j) {
     printf("%d contacts %d\n", i, j);
@@ -194,23 +202,16 @@ inline Contact(i, j) {
     Learn(i, j);
     Check(ContactLeavesOnePrimary, !werePrimaries || IsPrimary(i) != IsPrimary(j));
 #ifndef NO_YIELDING
-    When(c[i].role == Waiting && IsPrimary(j), Become(i, Standby));
+    When(c[i].role == Waiting && OwnsEpoch(j), Become(i, Superseded));
 #endif
-#ifdef NO_WAIT_FOR_SWITCHOVER
-    c[i].awaited = c[i].awaited & ~Bit(j)
-#else
-    When(c[i].role != Waiting || (c[j].role != Fenced && !IsSwitching(j)), c[i].awaited = c[i].awaited & ~Bit(j))
-#endif
+    When(!MayBecomePrimary(j), c[i].awaited = c[i].awaited & ~Bit(j))
 }
 
-/* No other cluster is the primary. The new epoch is announced before it is served, as after a restart. */
+/* No other cluster is the primary, or may become it. */
 inline StopWaiting(i, skew) {
     printf("%d stops waiting\n", i);
     Check(PrimaryIsKept, faultCount > 1 || Count(IsPrimary) == 0);
-    Fork(i, skew);
-#ifndef NO_ANNOUNCEMENT
-    c[i].awaited = Others(i)
-#endif
+    Fork(i, skew)
 }
 
 /* Data. */
@@ -243,6 +244,7 @@ inline Write(i) {
 /* Adopts the source's epochs, or replicates its next revision. */
 inline Pull(i, j) {
     printf("%d pulls from %d\n", i, j);
+    Become(i, Standby);
     if
     :: c[i].epoch != c[j].epoch -> c[i].epoch = c[j].epoch
     :: else ->
@@ -261,6 +263,7 @@ inline Pull(i, j) {
 
 inline Copy(i, j) {
     printf("%d copies %d\n", i, j);
+    Become(i, Standby);
     c[i].epoch = c[j].epoch; c[i].revision = c[j].revision; c[i].data = c[j].data
 }
 
@@ -290,7 +293,7 @@ inline BeginSwitchover(i, j) {
 #ifdef NO_EXCLUSIVE_FENCE
 #define CanBeFenced(i) OwnsEpoch(i)
 #else
-#define CanBeFenced(i) Serves(i)
+#define CanBeFenced(i) IsPrimary(i)
 #endif
 #define AcceptsFence(k) \
     (CanBeFenced(attempts[k].source) && Source(k).epoch == attempts[k].epoch && !Has(Source(k).canceled, k))
@@ -318,9 +321,10 @@ inline Cancel(i) {
 #endif
 }
 
+/* A pull names its epoch, so a source that has been repaired since the fence cannot confirm the last revision. */
 #if defined(NO_CATCH_UP)
 #define HasCaughtUp(i) true
-#elif defined(NO_FINAL_REVISION)
+#elif defined(NO_EPOCH_IN_PULL)
 #define HasCaughtUp(i) (c[i].revision == Source(c[i].attempt).revision)
 #else
 #define HasCaughtUp(i) (c[i].revision == c[i].final)
@@ -343,32 +347,28 @@ inline FailOver(i, skew) {
     printf("%d is promoted by force\n", i);
     faultCount++;
     wasForced = true;
-    Fork(i, skew);
-    c[i].awaited = 0
+    Fork(i, skew)
 }
-
-inline Restart(i) { faultCount++; c[i].awaited = Others(i) }
 
 inline Erase(i) {
     printf("%d starts empty\n", i);
-    Restart(i);
+    faultCount++;
     Clear(i);
 #ifdef NO_WAIT_WHEN_EMPTY
-    Fork(i, 0);
-    c[i].awaited = 0
+    Fork(i, 0)
 #endif
 }
 
-inline RollBack(i) { Restart(i); Assign(i, SAVED); Clear(SAVED); savedFrom = SAVED }
+inline RollBack(i) { faultCount++; Assign(i, SAVED); c[i].awaited = 0; Clear(SAVED); savedFrom = SAVED }
 
 /* The lost part of the log may have contained writes, a fence, a cancellation or a promotion. */
 inline Recover(i) {
     printf("%d is recovered from the saved state\n", i);
     RollBack(i);
 #if defined(NO_EPOCH_AFTER_FENCED_RECOVERY)
-    When(IsPrimary(i), Become(i, Waiting));
+    When(IsPrimary(i), StartEpoch(i, c[i].revision, 0); Become(i, Waiting));
 #elif !defined(NO_EPOCH_AFTER_RECOVERY)
-    When(OwnsEpoch(i), Become(i, Waiting));
+    When(c[i].role != Standby, StartEpoch(i, c[i].revision, 0); Become(i, Waiting));
 #endif
 #ifndef NO_ABANDONED_ATTEMPT
     EndAttempt(i)
@@ -406,7 +406,7 @@ inline Restore(i, isSalvage) {
 active [CLUSTERS] proctype Site() {
 end:
     do
-    Step(Serves(_pid) && writeCount < WRITES, Write(_pid))
+    Step(IsPrimary(_pid) && writeCount < WRITES, Write(_pid))
     Step(c[_pid].role == Waiting && c[_pid].awaited == 0, StopWaiting(_pid, 0))
     Step(c[_pid].role == Waiting && c[_pid].awaited == 0 && CanSkew, StopWaiting(_pid, 1))
     Step(c[_pid].phase == Fencing && Source(c[_pid].attempt).fence == c[_pid].attempt,
@@ -433,8 +433,8 @@ end:
     Step(epochCount > 0, printf("%d contacts %d, and the response is lost\n", self, other); Learn(other, self))
     Step(CanFollow(self, other), Follow(self, other))
     /* An administrator lets the standby rejoin. */
-    Step(CanFollow(self, other) && Serves(other) && !IsSwitching(self), Copy(self, other))
-    Step(CanFollow(self, other) && c[self].epoch == c[other].epoch && OwnsEpoch(other) && !IsSwitching(self)
+    Step(CanFollow(self, other) && IsPrimary(other) && !IsSwitching(self), Copy(self, other))
+    Step(CanFollow(self, other) && c[self].epoch == c[other].epoch  && !IsSwitching(self)
         && attemptCount < ATTEMPTS, BeginSwitchover(self, other))
     od
 }
@@ -459,7 +459,7 @@ end:
 #if ATTEMPTS > 2
     Requests(3)
 #endif
-    Step(!wasForced, Check(OneClusterServes, Count(Serves) <= 1))
-    Step(faultCount == 0 && Count(IsSwitching) == 0, Check(NoFenceRemains, Count(Serves) == 1))
+    Step(!wasForced, Check(OneClusterServes, Count(IsPrimary) <= 1))
+    Step(faultCount == 0 && Count(IsSwitching) == 0, Check(NoFenceRemains, Count(IsPrimary) == 1))
     od
 }

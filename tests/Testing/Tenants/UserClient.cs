@@ -83,7 +83,11 @@ public sealed class UserClient : IDisposable
         return new(user, member.NewChannel(), response.Token, flags);
     }
 
-    static UserClient ConnectWithCertificate(MemberProcess member, string user, ClusterCertificates certificates)
+    internal static UserClient ConnectWithCertificate(
+        MemberProcess member,
+        string user,
+        ClusterCertificates certificates
+    )
     {
         var (certificateFile, keyFile) = (certificates.Files[user + ".crt"], certificates.Files[user + ".key"]);
         lock (certificates.Files)

@@ -17,6 +17,7 @@ public enum Shard
     Compatibility,
     Chaos,
     ChaosDefects,
+    ChaosSites,
     Faults,
     Integrity,
     Hostile,

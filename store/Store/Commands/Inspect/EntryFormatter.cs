@@ -41,6 +41,7 @@ static class EntryFormatter
                 + (command.Trim.HasKeyspace ? $" in keyspace {command.Trim.Keyspace}" : ""),
             Operation.Tenant => $"{name} {Describe(command.Tenant)}",
             Operation.Incarnation => "cluster incarnation",
+            Operation.Recovery => "quorum recovery",
             Operation.RevisionTime => "revision timestamp",
             Operation.LeaseGrant => $"{name} {command.LeaseGrant.ID:x} for {command.LeaseGrant.TTL} s",
             Operation.LeaseRevoke => $"{name} {command.LeaseRevoke.ID:x}",

@@ -73,8 +73,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         target = standby;
         try
         {
-            await SwitchOverAsync(new(source, standby, tenant: 0), stopping);
-            standby.Require(CommandOf(new() { Cancel = new() { Remove = true } }));
+            await SwitchOverAsync(new MoveWorker(source, standby, tenant: 0), stopping);
             var hash = await CompareAsync(standby, stopping);
             staged.Finish();
             log(
@@ -136,7 +135,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
 
     async Task FollowAsync(LinkWorker worker, CancellationToken canceled)
     {
-        while (Link is { Link.WasPromoted: false })
+        while (Link is not null)
         {
             var plan = await RetryAsync(() => worker.RunSessionAsync(canceled), canceled);
             if (plan?.Problem is not null)
@@ -144,7 +143,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
                     $"etcd is no longer the cluster that was copied ({Cluster:x}), or has lost data; restart"
                         + " the migration"
                 );
-            if (Link.Link.SwitchoverFailure is { } failure)
+            if (Link?.Link.SwitchoverFailure is { } failure)
                 throw new MigrationException(failure.Message);
             if (plan?.Action == LinkAction.Copy && target!.View is var view)
                 log(

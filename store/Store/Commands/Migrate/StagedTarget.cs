@@ -24,7 +24,7 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public StateView View => state.View;
 
-    public long QuotaBytes => 0;
+    public Capacity Capacity => new(QuotaBytes: 0, FreeDiskBytes: long.MaxValue);
 
     public int MaxBatchBytes => 16 << 20;
 

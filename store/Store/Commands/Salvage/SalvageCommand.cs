@@ -122,6 +122,7 @@ static class SalvageCommand
         var options = new RestoreOptions(bump, MarkCompacted: bump > 0 || !losses.IsEmpty)
         {
             FormerLeases = losses.IsEmpty ? null : [],
+            IsSalvaged = true,
         };
         var restored = salvage.WriteMember(new(clusterId, self), first, options);
         return new(salvage, new(clusterId, self), members[0], restored, options.MarkCompacted);

@@ -2,12 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace Store.Server.Tests;
+namespace Testing;
 
 /// <summary>
 /// Proxies TCP connections between members and simulates network partitions while both members keep running.
 /// </summary>
-sealed class TcpProxy : IAsyncDisposable
+public sealed class TcpProxy : IAsyncDisposable
 {
     readonly TcpListener listener;
     readonly int target;
@@ -27,6 +27,9 @@ sealed class TcpProxy : IAsyncDisposable
 
     /// <summary>The latency that is added in each direction. It does not limit the throughput.</summary>
     public TimeSpan Delay { get; set; }
+
+    /// <summary>The bandwidth of each direction of a connection, or 0 for no limit.</summary>
+    public long BytesPerSecond { get; set; }
 
     /// <summary>Closes all current and future connections whose first bytes contain <paramref name="text"/>.</summary>
     public void Partition(string text = "")
@@ -98,8 +101,8 @@ sealed class TcpProxy : IAsyncDisposable
             }
             await connection.Upstream.ConnectAsync(IPAddress.Loopback, target);
             await Task.WhenAny(
-                connection.CopyAsync(downstream, connection.Upstream, () => Delay),
-                connection.CopyAsync(connection.Upstream, downstream, () => Delay)
+                connection.CopyAsync(downstream, connection.Upstream, this),
+                connection.CopyAsync(connection.Upstream, downstream, this)
             );
         }
         catch (Exception e)
@@ -122,14 +125,16 @@ sealed class TcpProxy : IAsyncDisposable
         public volatile bool IsSilent;
         public string FirstBytes = "";
 
-        public async Task CopyAsync(TcpClient from, TcpClient to, Func<TimeSpan> delay)
+        public async Task CopyAsync(TcpClient from, TcpClient to, TcpProxy proxy)
         {
             var (buffer, written) = (new byte[16 << 10], Task.CompletedTask);
             while (await from.GetStream().ReadAsync(buffer) is > 0 and var count)
             {
+                if (proxy.BytesPerSecond is > 0 and var rate)
+                    await Task.Delay(TimeSpan.FromSeconds((double)count / rate));
                 if (!IsSilent)
-                    written = WriteAsync(to, buffer[..count], Task.WhenAll(written, Task.Delay(delay())));
-                if (delay() == TimeSpan.Zero)
+                    written = WriteAsync(to, buffer[..count], Task.WhenAll(written, Task.Delay(proxy.Delay)));
+                if (proxy.Delay == TimeSpan.Zero)
                     await written;
             }
             await written;

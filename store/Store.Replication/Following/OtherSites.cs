@@ -1,0 +1,78 @@
+using Store.Protocol.Replication;
+using Store.State;
+using Store.State.Links;
+
+namespace Store.Replication.Following;
+
+/// <summary>The other sites of a cluster.</summary>
+/// <param name="sources">The sites by name.</param>
+public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> sources) : IDisposable
+{
+    /// <summary>Whether this cluster's site precedes all others in the configuration.</summary>
+    public bool IsFirstSite { get; init; }
+
+    /// <exception cref="ReplicationException">The site is not configured.</exception>
+    public IChangeSource this[string site] =>
+        sources.GetValueOrDefault(site)
+        ?? throw new ReplicationException(ProblemReason.Failed, $"site {site} is missing from this member's --sites");
+
+    /// <summary>
+    /// Exchanges states with every site, and applies what the cluster learns as soon as each responds.
+    /// </summary>
+    /// <param name="checksumRevision">The revision whose checksum the sites return, or 0.</param>
+    /// <exception cref="ReplicationException">This cluster cannot be written.</exception>
+    public async Task<SiteSurvey> SurveyAsync(IChangeTarget target, long checksumRevision, CancellationToken canceled)
+    {
+        var request = new DescribeRequest
+        {
+            ChecksumRevision = checksumRevision,
+            Caller = SiteExchange.Describe(target.View, target.Now.WallMs),
+        };
+        return new SiteSurvey(await Task.WhenAll(sources.Keys.Select(ExchangeAsync)));
+
+        async Task<SiteContact> ExchangeAsync(string site)
+        {
+            var contact = await ContactAsync(site, request, canceled);
+            if (
+                contact.State is { } state
+                && await LearnAsync(target, state, canceled) is not StoreError.None and var error
+            )
+                throw LinkWriter.Rejected(error);
+            return contact;
+        }
+    }
+
+    /// <summary>Applies what a cluster concludes from the state of another site.</summary>
+    public static async Task<StoreError> LearnAsync(
+        IChangeTarget target,
+        SourceInfo other,
+        CancellationToken canceled
+    ) =>
+        SiteExchange.Learn(target.View, other, target.NewEpoch) is { } command
+            ? await target.ProposeAsync(command, canceled)
+            : StoreError.None;
+
+    public void Dispose()
+    {
+        foreach (var source in sources.Values)
+            source.Dispose();
+    }
+
+    async Task<SiteContact> ContactAsync(string site, DescribeRequest request, CancellationToken canceled)
+    {
+        try
+        {
+            var state = await sources[site].DescribeAsync(request, canceled);
+            return state.Site == site
+                ? new SiteContact(site, state, Problem: null)
+                : Failed(ProblemReason.Failed, $"its URLs lead to site {state.Site}; correct --sites");
+        }
+        catch (ReplicationException failure)
+        {
+            return Failed(failure.Problem.Reason, failure.Message);
+        }
+
+        SiteContact Failed(ProblemReason reason, string message) =>
+            new(site, State: null, Problems.Of(reason, $"site {site}: {message}"));
+    }
+}

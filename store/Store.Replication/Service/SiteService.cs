@@ -1,0 +1,174 @@
+using System.Globalization;
+using Grpc.Core;
+using Store.Node.Loop;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.Replication.Following;
+using Store.Replication.Sources;
+using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
+using Store.Rpc.Pipeline;
+using Store.Rpc.Wire;
+using Store.State.Links;
+using Store.State.Views;
+using static Store.Replication.Service.LinkService;
+
+namespace Store.Replication.Service;
+
+/// <summary>Implements the methods of <c>ReplicationService</c> that depend on the other sites.</summary>
+public sealed class SiteService(
+    LinkService links,
+    INode node,
+    IChangeTarget target,
+    SourceFactory sources,
+    MemberRole role,
+    FlowController flow
+)
+{
+    /// <summary>The time that a healthy standby gets to pass the erased revision, which saves it a new copy.</summary>
+    const long EraseGraceMs = 3_000;
+
+    public async ValueTask<RpcResult> PromoteAsync(PromoteRequest request, RpcCall call)
+    {
+        var switchover = new ReplicationCommand
+        {
+            Request = new() { Tenant = request.Tenant, Promote = request },
+        };
+        if (request.Tenant.Length > 0)
+            return request.DryRun
+                ? Rejected("only the promotion of a cluster has a dry run")
+                : await links.ProposeAsync(switchover, call);
+        var (view, survey) = await SurveyAsync(call);
+        if (view.Replication.Role == ClusterRole.Primary)
+            return links.Describe();
+        if (PromotionChecks.CheckSwitchover(view, survey, target.Capacity) is not { } obstacle)
+            return request.DryRun
+                ? links.Describe("A switchover is possible, and would lose no writes.")
+                : await links.ProposeAsync(switchover, call);
+        var rejection = $"a switchover is not possible: {obstacle.Message}";
+        var blocking = PromotionChecks
+            .CheckFailover(view, survey, target.Capacity)
+            .Where(problem =>
+                problem.Reason == ProblemReason.IncompleteCopy || !request.Ignore.Contains(problem.Reason)
+            )
+            .ToList();
+        if (blocking.Count > 0)
+            return Rejected($"{rejection}. {ExplainFailover(blocking, obstacle)}");
+        if (!request.Force)
+            return Rejected($"{rejection}. To fail over, stop or isolate the primary and use --force. {Loss(view)}");
+        return request.DryRun
+            ? links.Describe($"A failover is possible, but {rejection}. {Loss(view)}.")
+            : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view.Replication, target.NewEpoch()) }, call);
+    }
+
+    public async ValueTask<RpcResult> RejoinAsync(RejoinRequest request, RpcCall call)
+    {
+        var (view, survey) = await SurveyAsync(call);
+        var own = view.Replication;
+        if (own.OwnsEpoch)
+            return Rejected("this cluster is the primary, so its data is not replaced");
+        if (survey.PrimaryFor(own) is not { Role: ClusterRole.Primary } primary)
+            return Rejected($"there is no primary to copy: {survey.Failure?.Message ?? "see 'store standby status'"}");
+        var exchange =
+            $"this cluster's {view.KeyCount} keys at revision {view.Revision} with the {primary.Keys} keys of"
+            + $" site {primary.Site}";
+        if (!own.IsCopying && !request.AllowUnrelated && !Lineage.AreRelated(own.Epochs, primary.Epochs))
+            return Rejected(
+                $"the primary has unrelated data; to replace {exchange}, save a snapshot and add --allow-unrelated"
+            );
+        if ((LinkProtocol.Check(primary) ?? target.Capacity.CheckCopy(view, primary, !request.InPlace)) is { } problem)
+            return ToStatus(problem);
+        var rejoin = new Rejoin
+        {
+            Revision = request.Revision,
+            Consent = new() { Epoch = primary.Epochs[^1].Id, InPlace = request.InPlace },
+        };
+        return request.DryRun
+            ? links.Describe($"Rejoining replaces {exchange}.")
+            : await links.ProposeAsync(new() { Request = new() { Rejoin = rejoin } }, call);
+    }
+
+    public async Task LostWritesAsync(LostWritesRequest request, RpcCall call)
+    {
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        using var pinned = await flow.PinnedViews.PinAsync(node, call.Http);
+        var own = pinned.View.Replication;
+        if (own.OwnsEpoch || own.Role == ClusterRole.Waiting)
+            throw new RpcException(
+                Rejected(
+                    "this cluster knows of no other primary, so it has no lost writes; use the former primary once it"
+                        + " has contact with the new one"
+                )
+            );
+        using var pages = LostWrites
+            .Read(pinned, own.Cluster!.Link.Divergence?.CommonRevision ?? pinned.View.Revision.Value)
+            .GetEnumerator();
+        while (await Task.Run(pages.MoveNext, call.Aborted))
+        {
+            call.Stream!.ThrowIfRevoked();
+            await flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(pages.Current, call.Aborted));
+        }
+    }
+
+    public async ValueTask<RpcResult> EraseHistoryAsync(EraseHistoryRequest request, RpcCall call)
+    {
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        role.KeyspaceIn(node.View).Writes.ThrowIfFailed();
+        var revision = node.View.Revision.Value;
+        var deadlineMs = target.Now.MonotonicMs + EraseGraceMs;
+        while (node.View.Replication.OldestSlot < revision && target.Now.MonotonicMs < deadlineMs)
+            await target.DelayAsync(TimeSpan.FromMilliseconds(50), call.Aborted);
+        var trim = new TrimHistory
+        {
+            Revision = revision,
+            Compact = true,
+            ReleaseSlotsBelow = revision,
+        };
+        var reply = await node.ProposeAsync(new() { Trim = trim }, call);
+        (reply.Result?.Error ?? reply.Error).ThrowIfFailed();
+        return node.View.HistoryFloors.Lowest >= revision
+            ? links.Describe()
+            : Rejected("a tenant's restore still needs some of the history; repeat the command when it has ended");
+    }
+
+    /// <summary>Returns the cluster's state after it has contacted the other sites. A primary contacts none.</summary>
+    async Task<(StateView View, SiteSurvey Survey)> SurveyAsync(RpcCall call)
+    {
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        if (node.View is { Replication.Role: ClusterRole.Primary } primary)
+            return (primary, new SiteSurvey([]));
+        using var sites = sources.OpenSites();
+        try
+        {
+            var survey = await sites.SurveyAsync(target, checksumRevision: 0, call.Aborted);
+            (await node.ReadIndexAsync(call)).ThrowIfFailed();
+            return (node.View, survey);
+        }
+        catch (ReplicationException failure)
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, failure.Message));
+        }
+    }
+
+    static string ExplainFailover(List<Problem> blocking, Problem explained) =>
+        "A failover is blocked by "
+        + string.Join(
+            " and ",
+            blocking.Select(each => each.Equals(explained) ? $"{each.Reason}" : $"{each.Reason} ({each.Message})")
+        );
+
+    static string Loss(StateView view)
+    {
+        var link = view.Replication.Cluster!;
+        if (view.Replication.Epochs is not [.., var epoch])
+            return "This cluster then starts without any data";
+        if ((link.Link.Divergence?.CommonRevision ?? (epoch.Rank is null ? epoch.StartRevision : null)) is { } common)
+            return $"The writes that only other sites have after revision {common} are then lost";
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(link.Progress.RevisionTimeMs);
+        var when =
+            link.Progress.RevisionTimeMs > 0
+                ? string.Create(CultureInfo.InvariantCulture, $" ({time:yyyy-MM-ddTHH:mm:ssZ})")
+                : "";
+        return $"The primary's writes after revision {view.Revision}{when} are then lost";
+    }
+}

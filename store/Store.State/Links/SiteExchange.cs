@@ -1,0 +1,98 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Views;
+
+namespace Store.State.Links;
+
+/// <summary>
+/// Every contact between two sites carries the state of both. This class describes a cluster, and decides what it
+/// concludes from the description of another, regardless of which of them made the call.
+/// </summary>
+public static class SiteExchange
+{
+    /// <summary>A standby with a higher lag may not have noticed yet that its primary is lost.</summary>
+    const long MaxContactLagMs = 5_000;
+
+    public static SourceInfo Describe(StateView view, long nowMs)
+    {
+        var replication = view.Replication;
+        var link = replication.Cluster;
+        var info = new SourceInfo
+        {
+            Role = replication.Role,
+            Epochs = { replication.Epochs },
+            Successor = { replication.Record.Successor },
+            Revision = view.Revision.Value,
+            OldestRevision = view.HistoryFloors.Highest,
+            Keys = view.KeyCount,
+            Bytes = view.LiveBytes,
+            MemoryBytes = view.ResidentBytes - view.HistoryBytes,
+            QuotaBytes = view.SharedData.Total,
+            Incarnation = view.Cluster.Incarnation,
+            MinProtocol = LinkProtocol.Min,
+            MaxProtocol = LinkProtocol.Max,
+            Site = replication.Site,
+            OwnsEpoch = replication.OwnsEpoch,
+            HasCompleteData = !replication.IsCopying || link!.IsInstalling,
+            IsSwitchingOver = link is { Link.Intent: not LinkIntent.Follow },
+            ReachesPrimary =
+                replication.Role == ClusterRole.Standby
+                && link is { Problem: null, IsInstalling: false }
+                && link.LagMs(nowMs) < MaxContactLagMs,
+        };
+        if (!replication.OwnsEpoch && NeededRevision(link!.Link, view.Revision.Value) is { } needed)
+            info.NeededRevision = needed;
+        return info;
+    }
+
+    /// <summary>Returns the command that applies another site's state, or <c>null</c> if nothing changes.</summary>
+    /// <param name="newEpoch">Returns an epoch with a random ID and the current time.</param>
+    public static ReplicationCommand? Learn(StateView view, SourceInfo other, Func<Epoch> newEpoch)
+    {
+        var own = view.Replication;
+        if (LatestEpochs(own, other) is [.., var latest] epochs && Ranks.Outranks(latest, own.Latest))
+            return new() { Supersede = new() { Epochs = { epochs } } };
+        var rollback = new DetectedRollback
+        {
+            Epoch = other.Epochs.LastOrDefault()?.Id ?? 0,
+            Revision = other.Revision,
+        };
+        if (HasLost(own, view.Revision.Value, rollback))
+            return new() { Rollback = new DetectedRollback(rollback) { Next = newEpoch() } };
+        long? needed = other.HasNeededRevision ? other.NeededRevision : null;
+        if (!own.OwnsEpoch || needed == own.Record.Slots.FirstOrDefault(each => each.Site == other.Site)?.Revision)
+            return null;
+        var slot = new Slot { Site = other.Site };
+        if (needed is { } revision)
+            slot.Revision = revision;
+        return new() { Retain = slot };
+    }
+
+    /// <summary>Returns whether a primary lacks a revision of its own epoch that another site has.</summary>
+    internal static bool HasLost(ReplicationView own, long revision, DetectedRollback other) =>
+        own is { OwnsEpoch: true, Epochs: [.., var epoch] } && epoch.Id == other.Epoch && revision < other.Revision;
+
+    /// <summary>
+    /// Returns the epochs up to the latest promotion that a site knows of. Those of a repaired site count only if they
+    /// are related. Otherwise, restoring the wrong snapshot at a standby's site could fence the primary.
+    /// </summary>
+    static IReadOnlyList<Epoch> LatestEpochs(ReplicationView own, SourceInfo other)
+    {
+        if (other.Successor.Count > 0)
+            return other.Successor;
+        if (other.Epochs is [.., { Rank: null }] && !Lineage.AreRelated(own.Epochs, other.Epochs))
+            return [];
+        return [.. other.Epochs.Reverse().SkipWhile(epoch => epoch.Rank is null).Reverse()];
+    }
+
+    /// <summary>Before a copy begins, its revision is not known, so all history is needed.</summary>
+    static long? NeededRevision(Link link, long revision) =>
+        link switch
+        {
+            { Copy: { } copy } => copy.Source.Revision,
+            { Consent: not null } or { Stage: LinkStage.Copying } => 0,
+            { Divergence: not null } => null,
+            _ => revision,
+        };
+}

@@ -1,0 +1,93 @@
+using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+using Store.State.Views;
+
+namespace Store.State.Links;
+
+/// <summary>Decides what a cluster does after it has contacted its other sites. See docs/design/sites.md.</summary>
+/// <param name="view">The cluster's state, which has a link and includes what it has learned from the sites.</param>
+public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capacity)
+{
+    ReplicationView Own => view.Replication;
+
+    Link Link => Own.Cluster!.Link;
+
+    /// <param name="checksum">The checksum of the cluster's latest revision, if it has one.</param>
+    /// <param name="isFirstSite">Whether this site becomes the primary if all sites are empty.</param>
+    public LinkPlan Plan(uint? checksum, bool isFirstSite)
+    {
+        if (Own.OwnsEpoch)
+            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence());
+        if (survey.PrimaryFor(Own) is { } primary)
+            return LinkProtocol.Check(primary) is { } incompatible ? incompatible : PlanStandby(primary, checksum);
+        if (survey.Failure is { } failure)
+            return failure;
+        if (survey.States.FirstOrDefault(site => site.IsSwitchingOver || site.ReachesPrimary) is { } busy)
+            return NotReady($"site {busy.Site} is still following a primary or switching over");
+        if (CanEndWait(isFirstSite))
+            return LinkAction.EndWait;
+        return NotReady($"no site is the primary; {Advice()}");
+    }
+
+    LinkPlan PlanStandby(SourceInfo primary, uint? checksum)
+    {
+        var revision = view.Revision.Value;
+        if (Own.IsCopying)
+            return Copy(primary, isStaged: false);
+        if (Link.Consent is { } consent && consent.Epoch == primary.Epochs[^1].Id)
+            return Copy(primary, isStaged: !consent.InPlace);
+        if (Link.Divergence is not null)
+            return LinkAction.Wait;
+        if (Lineage.FindDivergence(Own.Epochs, revision, primary.Epochs) is { } divergence)
+            return new LinkPlan(LinkAction.Diverge, divergence);
+        if (Own.Epochs[^1].Id != primary.Epochs[^1].Id)
+            return LinkAction.Adopt;
+        if (revision < primary.OldestRevision)
+            return Copy(primary, isStaged: true);
+        if (checksum is null || !primary.HasChecksum)
+            return LinkAction.VerifyAndFollow;
+        return checksum == primary.Checksum
+            ? LinkAction.Follow
+            : new LinkPlan(LinkAction.Diverge, Problems.HashMismatch(revision));
+    }
+
+    LinkPlan Copy(SourceInfo primary, bool isStaged)
+    {
+        if (Link.Intent != LinkIntent.Follow)
+            return NotReady("the primary has removed history that this standby needs, so it must be copied again");
+        if (capacity.CheckCopy(view, primary, isStaged) is { } problem)
+            return problem;
+        return isStaged ? LinkAction.Stage : LinkAction.Copy;
+    }
+
+    /// <summary>
+    /// Each waiting site contacts the others after it began to wait, so at least one of two sees the other. A rollback
+    /// is an accident, so an administrator must choose between its data and the standby's.
+    /// </summary>
+    bool CanEndWait(bool isFirstSite) =>
+        Own switch
+        {
+            { Role: not ClusterRole.Waiting } or { Epochs: [.., { Cause: EpochCause.Rollback }] } => false,
+            { Epochs: [] } => isFirstSite && Own.Latest is null && survey.States.All(site => site.Epochs.Count == 0),
+            _ => !survey.States.Any(site => site is { Role: ClusterRole.Waiting, Epochs.Count: > 0 }),
+        };
+
+    Problem? CheckFence() =>
+        Own.Role == ClusterRole.Fenced && !survey.States.Any(site => site.IsSwitchingOver)
+            ? NotReady($"this cluster is fenced for a switchover that no site is running; {Advice()}")
+            : null;
+
+    string Advice()
+    {
+        var candidates = survey
+            .States.Prepend(SiteExchange.Describe(view, nowMs: 0))
+            .Where(site => site.HasCompleteData)
+            .Select(site => $"{site.Site} has {site.Keys} keys at revision {site.Revision}")
+            .ToList();
+        return candidates.Count == 0
+            ? "no site has data, so restore a backup, or start empty with 'store standby promote --force'"
+            : $"run 'store standby promote --force' at the site whose data to keep ({string.Join(", ", candidates)})";
+    }
+
+    static Problem NotReady(string message) => Problems.Of(ProblemReason.SourceNotReady, message);
+}

@@ -1,0 +1,97 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.State.Auth;
+using Store.State.Keyspaces;
+using Store.State.Mvcc;
+
+namespace Store.State.Links;
+
+/// <summary>Applies what a cluster learns about its sites. See <see cref="SiteExchange"/>.</summary>
+sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table, EpochRunner epochs)
+{
+    ReplicationView View => table.View;
+
+    /// <summary>
+    /// Creates the cluster's link. Returns <c>NoLeader</c> until the data has an identity, and <c>LinkBusy</c> if it
+    /// belongs to another site, such as a copy of the primary's disks.
+    /// </summary>
+    public StoreError Join(JoinSites join)
+    {
+        var link = View.Cluster;
+        if (link is not null && link.Link.Site != join.Site && View.Epochs.Count > 0)
+            return StoreError.LinkBusy;
+        if (link is null)
+        {
+            var isEmpty = store.Revision == Revision.Initial.Value && auth.View.Tenants.All.IsEmpty;
+            if (isEmpty)
+                table.Change(record => record.Epochs.Clear());
+            else if (View.Epochs is [.., { Id: not 0 } last])
+                RankServingEpoch(last, join);
+            else
+                return StoreError.NoLeader;
+            var stage = isEmpty ? LinkStage.Copying : LinkStage.Monitoring;
+            link = LinkState.New(tenant: 0, new Link { Id = join.Link, Stage = stage });
+        }
+        table.Save(link.With(changed => changed.Site = join.Site));
+        table.RemoveSlots(slot => !join.Others.Contains(slot.Site));
+        return StoreError.None;
+    }
+
+    /// <summary>Records a later promotion. A primary steps down, and keeps its data.</summary>
+    public StoreError Supersede(IReadOnlyList<Epoch> successor)
+    {
+        if (View.Cluster is not { } link || successor is not [.., var epoch] || !Ranks.Outranks(epoch, View.Latest))
+            return StoreError.None;
+        table.Change(record =>
+        {
+            record.Successor.Clear();
+            record.Successor.Add(successor);
+            record.Fence = null;
+        });
+        link = link.WithoutSwitchover($"site {epoch.Site} was promoted in the meantime");
+        // A repaired cluster may be the one that was promoted, so it diverges only from a primary that responds.
+        if (
+            View is { IsCopying: false, Epochs: [.., { Rank: not null }] }
+            && link.Link.Divergence?.Reason != ProblemReason.HashMismatch
+            && Lineage.FindDivergence(View.Epochs, store.Revision, successor) is { } divergence
+        )
+            link = link.Diverged(divergence);
+        table.Interrupt(link.With(changed => changed.Consent = null));
+        return StoreError.None;
+    }
+
+    public StoreError RollBack(DetectedRollback rollback)
+    {
+        if (rollback.Next is { } next && SiteExchange.HasLost(View, store.Revision, rollback))
+            epochs.Repair(next, EpochCause.Rollback);
+        return StoreError.None;
+    }
+
+    public StoreError Retain(Slot slot)
+    {
+        if (View is { OwnsEpoch: true, Cluster: not null })
+            table.SetSlot(slot);
+        return StoreError.None;
+    }
+
+    /// <summary>
+    /// Lets a cluster that was serving without sites continue, with the rank of new data. One that has just been
+    /// repaired gets no rank, so that it waits. A clone of another site's data gets a new, younger identity.
+    /// </summary>
+    void RankServingEpoch(Epoch last, JoinSites join)
+    {
+        var isRepair = last is { Rank: null, Cause: not (EpochCause.Creation or EpochCause.Switchover) };
+        if (last.Site == join.Site || (isRepair && store.Revision == last.InitialRevision))
+            return;
+        var isClone = View.Latest is not null;
+        var ranked = isClone ? new Epoch { Id = join.Link, PromotedTimeMs = last.PromotedTimeMs + 1 } : last.Clone();
+        ranked.Site = join.Site;
+        ranked.Rank = Ranks.OfFork(ranked, revision: 0);
+        table.Change(record =>
+        {
+            record.Epochs[^1] = ranked;
+            while (isClone && record.Epochs.Count > 1)
+                record.Epochs.RemoveAt(0);
+        });
+    }
+}

@@ -1,0 +1,45 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.State.Keyspaces;
+
+namespace Store.State.Links;
+
+/// <summary>The outcome of contacting one site. Exactly one of its state and the problem is set.</summary>
+public sealed record SiteContact(string Site, SourceInfo? State, Problem? Problem);
+
+/// <summary>The outcome of contacting every other site once.</summary>
+public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
+{
+    /// <summary>The states of the sites that have responded.</summary>
+    public IEnumerable<SourceInfo> States => Contacts.Select(contact => contact.State).OfType<SourceInfo>();
+
+    /// <summary>Why a site has not responded, or <c>null</c> if all have.</summary>
+    public Problem? Failure =>
+        Contacts.Count > 0
+            ? Contacts.Select(contact => contact.Problem).FirstOrDefault(problem => problem is not null)
+            : Problems.Of(
+                ProblemReason.Failed,
+                "this member knows no other site; start every member with --sites, or run 'store standby detach' on a"
+                    + " primary whose other sites are retired"
+            );
+
+    /// <summary>Returns the state of the site that owns the latest epoch, if it has responded.</summary>
+    /// <remarks>The ranks of a repaired cluster are irrelevant here, because they may be those of other data.</remarks>
+    public SourceInfo? PrimaryFor(ReplicationView own)
+    {
+        var latest = own.Record.Successor.LastOrDefault() ?? own.Record.Epochs.LastOrDefault();
+        return States.FirstOrDefault(site =>
+            site is { OwnsEpoch: true, Epochs: [.., var epoch] } && !Ranks.Outranks(latest, epoch)
+        );
+    }
+
+    /// <summary>Returns the promotion of a cluster above all revisions that the sites have reported.</summary>
+    /// <param name="epoch">The ID and the start time of the new epoch.</param>
+    public Fork ForkFor(ReplicationView own, Epoch epoch) =>
+        new()
+        {
+            Epoch = epoch,
+            KnownRevision = States.Select(site => site.Revision).DefaultIfEmpty().Max(),
+            AfterEpoch = own.Latest?.Id ?? 0,
+        };
+}

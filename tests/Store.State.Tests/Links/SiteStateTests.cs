@@ -1,0 +1,210 @@
+using Store.Protocol.Replication;
+using Store.State.Engine;
+using Store.State.Links;
+using Store.State.Quotas;
+using Store.State.Salvage;
+using Xunit;
+
+namespace Store.State.Tests;
+
+public sealed class SiteStateTests
+{
+    readonly SiteMachine a = SiteMachine.Primary("a");
+    readonly SiteMachine b;
+
+    public SiteStateTests() => b = a.AddStandby("b");
+
+    [Fact]
+    public void A_hash_mismatch_in_a_switchover_blocks_the_standby_after_the_cancellation()
+    {
+        b.Run(new() { Request = new() { Promote = new() } });
+        var attempt = b.Link.Link.Attempt;
+
+        b.Step(
+            new()
+            {
+                Fail = new() { Attempt = attempt, Problem = Problems.HashMismatch(2) },
+            }
+        );
+        b.Step(new() { EndCancellation = attempt, Progress = new() });
+
+        Assert.Equal((ClusterRole.Fenced, ProblemReason.HashMismatch), (b.Own.Role, b.Link.Problem?.Reason));
+        Assert.Equal(LinkAction.Wait, b.Contact(a).Action);
+        Assert.Equal(StoreError.LinkChanged, b.Step(a.CopySteps(isStaged: true)[0]));
+        Assert.Empty(a.Own.Record.Slots);
+    }
+
+    [Fact]
+    public void History_is_retained_before_the_first_copy_begins()
+    {
+        new SiteMachine("c").Contact(a);
+        Assert.Equal(0, a.Own.OldestSlot);
+    }
+
+    [Fact]
+    public void A_missing_checksum_is_not_a_match() => Assert.Equal(LinkAction.VerifyAndFollow, b.Contact(a).Action);
+
+    [Fact]
+    public void A_site_has_all_old_or_all_new_data_after_a_restart_at_any_step_of_a_copy()
+    {
+        var old = b.Machine.Dump();
+        for (var i = 0; i < 8; i++)
+            a.Machine.Put($"key{i}", new string('x', 100_000));
+
+        foreach (var step in a.CopySteps(isStaged: true))
+        {
+            Assert.Equal(old, b.Machine.Dump());
+            Assert.Equal(StoreError.None, b.Step(step));
+            b.Machine.Reopen();
+        }
+        while (b.Link.IsInstalling)
+        {
+            Assert.Equal(StoreError.StandbyCopying, b.FailOver());
+            Assert.Equal(StoreError.None, b.Step(new() { Install = true }));
+            b.Machine.Reopen();
+        }
+
+        Assert.Equal(a.Machine.Dump(), b.Machine.Dump());
+        Assert.Empty(b.Machine.Engine.Scan(Table.Meta, MetaKeys.StagedBatches, MetaKeys.EndOf(MetaKeys.StagedBatches)));
+    }
+
+    [Fact]
+    public void A_salvage_loads_a_complete_staged_copy()
+    {
+        a.Machine.Put("key");
+        a.CopySteps(isStaged: true).ForEach(step => b.Step(step));
+
+        var salvage = new StateSalvage(
+            new(b.Machine.Engine, IsRepaired: false),
+            new([], b.Machine.State.Applied, IsEndKnown: true),
+            new MemoryEngine()
+        );
+
+        Assert.Equal((2, true), (salvage.View.KeyCount, salvage.Losses.IsEmpty));
+    }
+
+    [Fact]
+    public void A_copy_without_room_needs_consent()
+    {
+        b.Capacity = b.Capacity with { FreeDiskBytes = 1 };
+        var trimmed = new SourceInfo(a.State) { OldestRevision = 9 };
+        Assert.Equal(ProblemReason.InsufficientDisk, b.Plan(trimmed).Problem?.Reason);
+        Assert.Equal(StoreError.LinkChanged, b.Step(a.CopySteps(isStaged: false)[0]));
+
+        var consent = new Consent { Epoch = a.Own.Latest!.Id, InPlace = true };
+        b.Run(new() { Request = new() { Rejoin = new() { Consent = consent } } });
+
+        Assert.Equal(LinkAction.Copy, b.Plan(trimmed).Action);
+        Assert.Equal(StoreError.None, b.Step(a.CopySteps(isStaged: false)[0]));
+    }
+
+    [Theory]
+    [InlineData(400_000, true)]
+    [InlineData(100_000, false)]
+    public void A_busy_tenant_removes_the_history_of_a_standby_only_above_the_limit(long limit, bool isRetained)
+    {
+        var primary = WithTenant();
+        var standby = primary.AddStandby("b");
+        for (var i = 0; i < 240; i++)
+            primary.Machine.PutAs("shop", "key", 1_000);
+        var policy = new RetentionPolicy(100_000, long.MaxValue, AutoCompacts: false) { StandbyBytes = limit };
+
+        for (var trims = 0; policy.TrimUnderPressure(primary.Machine.View, () => long.MaxValue) is { } trim; trims++)
+        {
+            Assert.InRange(trims, 0, 10);
+            primary.Machine.Run(new() { Trim = trim });
+        }
+
+        Assert.Equal(isRetained, primary.Own.Record.Slots.Count > 0);
+        Assert.Equal(isRetained ? LinkAction.VerifyAndFollow : LinkAction.Stage, standby.Contact(primary).Action);
+    }
+
+    [Fact]
+    public void A_repaired_primary_waits_for_a_switchover_for_another_primary_and_for_another_repair()
+    {
+        a.Recover();
+
+        Assert.Equal(LinkAction.EndWait, a.Plan(b.State).Action);
+        Assert.Equal(LinkAction.Wait, a.Plan(new(b.State) { IsSwitchingOver = true }).Action);
+        Assert.Equal(LinkAction.Wait, a.Plan(new(b.State) { ReachesPrimary = true }).Action);
+        Assert.Equal(LinkAction.Wait, a.Contact(new SiteMachine("b", b.Machine.Restored())).Action);
+        b.FailOver();
+        Assert.Equal(LinkAction.Adopt, a.Contact(b).Action);
+    }
+
+    [Fact]
+    public void A_tenant_cannot_be_moved_from_a_standby()
+    {
+        var standby = WithTenant().AddStandby("b");
+        using var pinned = standby.Machine.View.Pin();
+
+        Assert.Equal(
+            StoreError.NotPrimary,
+            ChangeReader.Describe(pinned, new() { Tenant = "shop" }, nowMs: 0, out var info)
+        );
+        Assert.Null(ChangeReader.Open(pinned, new(Lineage.IdentityOf(info)) { Tenant = 1 }));
+    }
+
+    [Fact]
+    public void A_recovered_standby_abandons_its_switchover()
+    {
+        b.Run(new() { Request = new() { Promote = new() } });
+        var attempt = b.Link.Link.Attempt;
+        b.Step(new() { BeginFencing = attempt });
+
+        b.Recover();
+
+        Assert.Equal(StoreError.LinkChanged, b.Step(new() { Promote = new() { Attempt = attempt } }));
+        Assert.Equal((ClusterRole.Standby, false), (b.Own.Role, b.Link.IsCanceling));
+    }
+
+    [Fact]
+    public void The_snapshot_of_another_cluster_does_not_fence_the_primary()
+    {
+        var other = SiteMachine.Primary("c").AddStandby("b");
+        other.FailOver();
+
+        var plan = new SiteMachine("b", other.Machine.Restored()).Contact(a);
+
+        Assert.Equal((LinkAction.Diverge, ProblemReason.OtherIdentity), (plan.Action, plan.Problem?.Reason));
+        Assert.Equal(ClusterRole.Primary, a.Own.Role);
+    }
+
+    [Fact]
+    public void A_copy_of_the_disks_cannot_run_as_another_site() =>
+        Assert.Equal(StoreError.LinkBusy, a.Run(new() { Join = new() { Site = "b" } }));
+
+    [Fact]
+    public void A_site_waits_after_the_restore_of_a_snapshot_from_before_it_had_sites() =>
+        Assert.Equal(ClusterRole.Waiting, new SiteMachine("a", new Machine().Restored()).Own.Role);
+
+    [Fact]
+    public void A_clone_that_has_served_keeps_serving_when_it_gets_sites_and_loses_to_the_original()
+    {
+        var clone = SiteMachine.Primary("c", a.Machine.Restored());
+        Assert.Equal(ClusterRole.Primary, clone.Own.Role);
+
+        a.Contact(clone);
+
+        Assert.Equal((ClusterRole.Primary, ClusterRole.Fenced), (a.Own.Role, clone.Own.Role));
+    }
+
+    [Fact]
+    public void Sites_use_their_highest_common_protocol_and_report_if_there_is_none()
+    {
+        var newer = new SourceInfo(a.State) { MaxProtocol = LinkProtocol.Max + 1 };
+        Assert.Equal(LinkProtocol.Max, Lineage.IdentityOf(newer).Protocol);
+        Assert.Null(b.Plan(newer).Problem);
+
+        newer.MinProtocol = newer.MaxProtocol;
+
+        Assert.Equal(ProblemReason.IncompatibleVersion, b.Plan(newer).Problem?.Reason);
+    }
+
+    static SiteMachine WithTenant()
+    {
+        var machine = TenantSteps.Start();
+        machine.Create("shop");
+        return new SiteMachine("a", machine);
+    }
+}
