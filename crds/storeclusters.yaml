@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: d9d0aa67517104ee
+    storecluster.io/schema-hash: "5b56cd1d8636196e"
 spec:
   group: storecluster.io
   names:
@@ -1849,14 +1849,14 @@ spec:
                         required:
                           - name
                           - endpoints
-                      description: The primary and its standbys. Use the same list at every site. An empty cluster becomes a standby, and if all sites are empty, the first becomes the primary. A change restarts the members.
+                      description: The primary and its standbys, such as east and west. Use the same list at every site. An empty cluster becomes a standby, and if all sites are empty, the first becomes the primary. A change restarts the members.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      maxItems: 8
                       x-kubernetes-validations:
                         - rule: "size(self) > 1"
                           message: must list at least two sites
-                      maxItems: 64
                       nullable: true
                     credentialsSecretRef:
                       type: object

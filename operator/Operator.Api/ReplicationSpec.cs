@@ -23,7 +23,7 @@ public sealed record ReplicationSpec
         "The primary and its standbys, such as east and west. Use the same list at every site. An empty cluster becomes"
             + " a standby, and if all sites are empty, the first becomes the primary. A change restarts the members."
     )]
-    [ListMap("name")]
+    [ListMap("name", MaxItems = 8)]
     [Cel("size(self) > 1", "must list at least two sites")]
     public IReadOnlyList<SiteSpec>? Sites { get; init; }
 

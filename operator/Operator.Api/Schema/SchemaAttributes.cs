@@ -132,4 +132,7 @@ public sealed class ListSetAttribute : Attribute;
 public sealed class ListMapAttribute(params string[] keys) : Attribute
 {
     public string[] Keys { get; } = keys;
+
+    /// <summary>A lower limit than the default, which keeps the cost of nested rules within the budget.</summary>
+    public int MaxItems { get; set; }
 }

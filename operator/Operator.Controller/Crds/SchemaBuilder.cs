@@ -75,6 +75,8 @@ static class SchemaBuilder
         {
             schema["x-kubernetes-list-type"] = "map";
             schema["x-kubernetes-list-map-keys"] = new JsonArray([.. map.Keys.Select(key => JsonValue.Create(key))]);
+            if (map.MaxItems > 0)
+                schema["maxItems"] = map.MaxItems;
         }
         else if ((string?)schema["type"] == "array")
         {

@@ -1,9 +1,7 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Errors;
-using Operator.Controller.Members;
 using Operator.Controller.Observers;
-using Operator.Core.Model;
 using Operator.Core.Replication;
 
 namespace Operator.Controller.Executors;

@@ -33,22 +33,14 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <summary>Lists the backup target and returns its backups.</summary>
     /// <param name="directory">The directory of one cluster, or an empty string for all clusters.</param>
-    public Task<CatalogContent> ReadAsync(string directory, CancellationToken cancellationToken) =>
-        ReadAsync(directory, static _ => true, cancellationToken);
-
-    /// <param name="isNeeded">Selects manifests by name. The others are treated as if they did not exist.</param>
-    internal async Task<CatalogContent> ReadAsync(
-        string directory,
-        Func<string, bool> isNeeded,
-        CancellationToken cancellationToken
-    )
+    public async Task<CatalogContent> ReadAsync(string directory, CancellationToken cancellationToken)
     {
         var prefix = directory.Length == 0 ? "" : BackupName.ManifestsOf(directory);
         List<string> before = [];
         for (var attempt = 1; ; attempt++)
         {
             List<BackupException> unusable = [];
-            var missingNames = await RefreshAsync(prefix, isNeeded, unusable, cancellationToken);
+            var missingNames = await RefreshAsync(prefix, unusable, cancellationToken);
             // A merge can remove incremental backups after they were listed, and the merged backup appears only in the
             // next listing. Some servers also keep listing objects that they have lost.
             if (missingNames.Count == 0 || missingNames.SequenceEqual(before) || attempt == MaxListings)
@@ -61,14 +53,13 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
     /// <returns>The names of manifests that are listed but do not exist.</returns>
     async Task<List<string>> RefreshAsync(
         string prefix,
-        Func<string, bool> isNeeded,
         List<BackupException> unusable,
         CancellationToken cancellationToken
     )
     {
         List<string> missing = [];
         var names = (await target.ListAsync(prefix, cancellationToken))
-            .Where(stored => BackupName.IsManifest(stored.Name) && isNeeded(stored.Name))
+            .Where(stored => BackupName.IsManifest(stored.Name))
             .ToDictionary(stored => stored.Name, StringComparer.Ordinal);
         foreach (
             var missingNames in cache

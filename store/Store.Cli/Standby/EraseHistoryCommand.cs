@@ -10,7 +10,8 @@ static class EraseHistoryCommand
         Remove the history of all keys from the primary, including the part that it retains for standbys.
 
         Use it after you have overwritten a leaked secret. Standbys remove their history too, and one that is behind
-        copies the primary again. Afterward, run 'etcdctl defrag' on the members of every site. Backups are not changed.
+        copies the primary again. Afterward, run 'etcdctl defrag' on the members of every site.
+        Backups are not changed, and the WAL keeps recent writes until it is truncated. Always rotate the secret too.
         """;
 
     public static Command Create() =>
@@ -20,7 +21,8 @@ static class EraseHistoryCommand
         run.Confirm("All keys of all tenants are compacted, and their earlier values are lost. Continue?")
             ? run.Report(
                 await run.Link.EraseHistoryAsync(),
-                "Erased the history. To remove it from the disks, run 'etcdctl defrag' at every site."
+                "Erased the history. Once every standby has caught up, run 'etcdctl defrag' at each site.",
+                "Backups and the WAL still contain earlier values."
             )
             : run.Decline();
 }

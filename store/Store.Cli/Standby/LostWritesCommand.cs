@@ -50,6 +50,10 @@ static class LostWritesCommand
                 $"warning: the list is incomplete, because the history up to revision {last.IncompleteUntil} has been"
                     + $" removed; it lacks the deletions and overwritten values before that revision"
             );
+        if (last.CommonRevision == 1 && count > 0)
+            await run.Error.WriteLineAsync(
+                "warning: no common revision is known, so the list may contain writes that the primary also has"
+            );
         if (masked > 0 && run.IsJson)
             await run.Error.WriteLineAsync(
                 $"warning: masked Secrets: {masked}; add {Vocabulary.Reveal.Name} to replay their values"

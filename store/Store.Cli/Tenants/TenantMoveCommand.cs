@@ -33,6 +33,16 @@ sealed class TenantMoveCommand(TenantInvocation run)
             : await links.FollowAsync(source, run.Has(MoveOptions.DryRun));
         if (run.Has(MoveOptions.DryRun))
             return run.Report(status, $"Tenant {Name} can receive {LinkFormat.Source(source)}. Nothing was changed.");
+        if (
+            tenant?.State == TenantState.Receiving
+            && links.LinkIn(status) is null
+            && !HasArrived(await run.FindAsync())
+        )
+            throw new ConfigurationException(
+                $"the move of tenant {Name} is not running at this site; start it again at the primary with"
+                    + " --from, or if"
+                    + " the source no longer has the tenant, serve this copy with 'store tenant unfence'"
+            );
         if (run.Has(MoveOptions.Cancel))
             return await CancelAsync(status);
         if (links.LinkIn(status) is not null)
@@ -58,7 +68,8 @@ sealed class TenantMoveCommand(TenantInvocation run)
         {
             null when HasArrived(await run.FindAsync()) => run.Report(
                 status,
-                $"Tenant {Name} has moved to this cluster. Point its clients here, and then delete it at the source."
+                $"Tenant {Name} has moved to this cluster. Point its clients here, and then delete it at the source"
+                    + (status.Cluster is null ? "." : " once it is Active at the standbys too.")
             ),
             null or { Link.Intent: LinkIntent.CancelMove } => throw new ConfigurationException("the move was canceled"),
             var link when isSwitching => throw new ConfigurationException(

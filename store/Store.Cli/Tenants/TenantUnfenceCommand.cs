@@ -14,6 +14,9 @@ static class TenantUnfenceCommand
 
         Run the command on the source, and only if the target is lost or its move was canceled with --force. Otherwise,
         both clusters may accept the tenant's writes. Writes that the target has accepted are not copied back.
+
+        On a target whose move was interrupted by a failover, the command serves the copy as it is. Use it only if the
+        tenant has been deleted at the source.
         """;
 
     public static Command Create() =>
@@ -26,14 +29,17 @@ static class TenantUnfenceCommand
         var state = response.Tenant.State;
         if (state == TenantState.Active)
             return run.Report(response, $"Tenant {name} is not fenced.");
-        if (state != TenantState.Moved)
+        var links = new LinkClient(run, run.Name);
+        var isInterrupted = state == TenantState.Receiving && links.LinkIn(await links.StatusAsync()) is null;
+        if (state != TenantState.Moved && !isInterrupted)
             throw new ConfigurationException($"tenant {name} has not moved to another cluster; its state is {state}");
-        if (!run.Confirm($"Another cluster may be serving tenant {name}. Serve it in this cluster again?"))
+        var risk = isInterrupted ? "This copy may be incomplete, and another" : "Another";
+        if (!run.Confirm($"{risk} cluster may be serving tenant {name}. Serve it in this cluster again?"))
         {
             await run.Out.WriteLineAsync("Nothing was changed.");
             return 1;
         }
-        await new LinkClient(run, run.Name).PromoteAsync(new() { Force = true });
+        await links.PromoteAsync(new() { Force = true });
         return run.Report(await run.GetAsync(), $"Tenant {name} is active again.");
     }
 }

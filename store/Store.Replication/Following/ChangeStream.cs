@@ -45,6 +45,7 @@ sealed class ChangeStream(
             SourceRevision = info.Revision,
             SourceRole = info.Role,
             SourceSite = info.Site,
+            SourceEpoch = 0,
             CopiedBytes = 0,
             TotalBytes = info.Bytes,
             Problem = null,
@@ -178,7 +179,7 @@ sealed class ChangeStream(
         if (request.WithMetadata)
             metadataDueMs = started.MonotonicMs + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
         request.AfterRevision = batch.Revision;
-        request.AuthRevision = pulled.AuthRevision;
+        request.AuthVersion = pulled.AuthVersion;
         request.LeaseDigest = pulled.LeaseDigest;
         return pulled;
     }
@@ -192,6 +193,7 @@ sealed class ChangeStream(
             SyncedTimeMs = syncedMs,
             SourceSite = info.Site,
             SourceQuotaBytes = info.QuotaBytes,
+            SourceEpoch = identity.Epoch,
             Problem =
                 pulled.SourceRole == ClusterRole.Fenced && !writer.Current.Link.IsFencing
                     ? Problems.Of(ProblemReason.SourceNotReady, "the source is fenced; check its status")
@@ -203,7 +205,7 @@ sealed class ChangeStream(
     static Problem FenceRejected() =>
         Problems.Of(
             ProblemReason.SourceNotReady,
-            "the source could not be fenced: it is not the primary, it is switching over to another target, or the"
-                + " tenant is being restored"
+            "the source could not be fenced: it is not the primary, it is switching over to another target, the"
+                + " tenant is being restored, or a cluster in the source's --sites is unreachable or is not this one"
         );
 }

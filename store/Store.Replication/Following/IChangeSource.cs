@@ -24,7 +24,7 @@ public interface IChangeSource : IDisposable
     Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Stops the source durably. Returns <c>false</c> if the source has rejected the request and is not fenced for it.
+    /// Stops the source durably. Returns <c>false</c> if it has rejected the request, which must then be canceled.
     /// </summary>
     Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken);
 

@@ -24,7 +24,7 @@ public static class LinkMetrics
         MetricRegistry.Gauge(
             "storecluster_replication_epoch",
             "Number of promotions in the history of the cluster's data.",
-            () => node.View.Replication.Latest?.Number ?? 0
+            () => node.View.Replication.Record.Epochs.LastOrDefault()?.Number ?? 0
         );
         PerLink("lag_seconds", "Age of the oldest write that may not have been replicated yet.", link =>
             link.Link.Stage == LinkStage.Following ? link.LagMs(target.Now.WallMs) / 1000.0 : null

@@ -41,6 +41,11 @@ public sealed class SiteService(
         var (view, survey) = await SurveyAsync(call);
         if (view.Replication.Role == ClusterRole.Primary)
             return links.Describe();
+        if (sources.Sites is null)
+            return Rejected(
+                "this member cannot check the other sites; start it with --sites, even if they are lost. For an"
+                    + " independent copy of the data, restore a snapshot instead"
+            );
         if (PromotionChecks.CheckSwitchover(view, survey, target.Capacity) is not { } obstacle)
             return request.DryRun
                 ? links.Describe("A switchover is possible, and would lose no writes.")
@@ -81,7 +86,7 @@ public sealed class SiteService(
         var rejoin = new Rejoin
         {
             Revision = request.Revision,
-            Consent = new() { Epoch = primary.Epochs[^1].Id, InPlace = request.InPlace },
+            Consent = new() { Fork = primary.Epochs[^1].Rank.ForkId, InPlace = request.InPlace },
         };
         return request.DryRun
             ? links.Describe($"Rejoining replaces {exchange}.")

@@ -21,6 +21,7 @@ public sealed class SiteStartup(IChangeTarget target, SourceFactory sources, Sit
         {
             Link = target.NewId(),
             Site = sites.Name,
+            TimeMs = target.Now.WallMs,
             Others = { sites.Others },
         };
         while (await target.ProposeAsync(new() { Join = join }, stopping) is not StoreError.None and var error)
@@ -40,7 +41,10 @@ public sealed class SiteStartup(IChangeTarget target, SourceFactory sources, Sit
             && view.TotalPutBytes <= putBytes
         )
         {
-            if (target.Now.MonotonicMs >= deadlineMs)
+            if (
+                target.Now.MonotonicMs >= deadlineMs
+                && await target.ProposeAsync(new() { Restart = target.NewEpoch() }, stopping) == StoreError.None
+            )
             {
                 ReplicationLog.ServingUnconfirmed(logger, sites.StartupTimeout.TotalSeconds);
                 break;

@@ -23,6 +23,9 @@ public sealed class SourceService(
     SourceFactory sources
 )
 {
+    /// <summary>Shorter than the target's timeout, so that it learns the outcome.</summary>
+    static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(2);
+
     readonly ulong process = target.NewId();
 
     /// <summary>Checks the caller's key before its request is read.</summary>
@@ -108,16 +111,53 @@ public sealed class SourceService(
         return error == StoreError.None ? RpcResult.Of(digest) : StoreError.SourceChanged;
     }
 
-    public ValueTask<RpcResult> FenceAsync(FenceRequest request, RpcCall call)
+    public async ValueTask<RpcResult> FenceAsync(FenceRequest request, RpcCall call)
     {
         RequireScope(call, request.Identity?.Tenant);
-        return node.ProposeAsync(new() { Replication = new() { Fence = request } }, call, identity);
+        if (TenantOf(call) == 0 && await IsUnlistedAsync())
+            return StoreError.FenceRejected;
+        var result = await node.ProposeAsync(new() { Replication = new() { Fence = request } }, call, identity);
+        if (result.Failed || TenantOf(call) == 0 || node.View.Replication.Cluster is null)
+            return result;
+        // After a failover without the fence, two clusters would serve the tenant.
+        var authRevision = node.View.Auth.Revision;
+        return await SurveyUntilAsync(survey => survey.AllHave(request.Identity!.Epoch, authRevision)) is not null
+            ? result
+            : StoreError.FenceRejected;
     }
 
     public ValueTask<RpcResult> UnfenceAsync(UnfenceRequest request, RpcCall call)
     {
         RequireScope(call, request.Tenant);
         return node.ProposeAsync(new() { Replication = new() { Unfence = request } }, call, identity);
+    }
+
+    /// <summary>
+    /// Returns whether the caller has only the name of a site, so that the others could not follow it.
+    /// </summary>
+    async Task<bool> IsUnlistedAsync() =>
+        node.View.Replication is { Role: ClusterRole.Primary, Cluster.Progress.Problem: null }
+        && await SurveyUntilAsync(_ => true) is { Failure: null } survey
+        && !survey.States.Any(site => site.IsSwitchingOver);
+
+    /// <summary>
+    /// Returns the first survey of the other sites that meets a condition, or <c>null</c> after a timeout.
+    /// </summary>
+    async Task<SiteSurvey?> SurveyUntilAsync(Func<SiteSurvey, bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(SurveyTimeout);
+        using var sites = sources.OpenSites();
+        try
+        {
+            SiteSurvey survey;
+            while (!condition(survey = await sites.SurveyAsync(target, checksumRevision: 0, timeout.Token)))
+                await target.DelayAsync(TimeSpan.FromMilliseconds(20), timeout.Token);
+            return survey;
+        }
+        catch (Exception e) when (e is OperationCanceledException or ReplicationException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the ID of the tenant that the caller's key is for, or 0 for a site.</summary>

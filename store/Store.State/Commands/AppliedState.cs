@@ -64,8 +64,17 @@ sealed class AppliedState
         Copies = new CopyRunner(engine, batch, Cluster, Links, Epochs);
         var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices, Copies);
         Fences = new FenceRunner(Store, Auth, Links, leases);
-        LinkRequests = new LinkRequestRunner(Store, Auth, Usage, Links, TenantOperations, definitions, Fences);
         LinkSteps = new LinkStepRunner(Auth, Usage, Links, TenantOperations, leases, batches, Copies, Epochs);
+        LinkRequests = new LinkRequestRunner(
+            Store,
+            Auth,
+            Usage,
+            Links,
+            TenantOperations,
+            definitions,
+            Fences,
+            LinkSteps
+        );
     }
 
     public AuthTable Auth { get; }

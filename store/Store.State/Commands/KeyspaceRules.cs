@@ -1,5 +1,4 @@
 using Store.Protocol.Replicated;
-using Store.State.Links;
 using Store.State.Mvcc;
 
 namespace Store.State.Commands;

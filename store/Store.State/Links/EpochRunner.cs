@@ -71,7 +71,7 @@ sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicato
             [.., { Rank: null } repair] => repair.Cause,
             _ => EpochCause.Failover,
         };
-        epoch.Rank = Ranks.OfFork(epoch, revision: 0);
+        epoch.Rank = new Rank { ForkTimeMs = epoch.PromotedTimeMs, ForkId = epoch.Id };
         if (View.Latest is { } latest)
         {
             long[] known = [store.Revision, link.Progress.SourceRevision, latest.InitialRevision, fork.KnownRevision];

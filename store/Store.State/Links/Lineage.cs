@@ -34,12 +34,12 @@ public static class Lineage
         var problem = AreRelated(own, primary)
             ? Problems.Of(
                 ProblemReason.Diverged,
-                $"site {site} is the primary, and lacks this cluster's history after revision {common}; save it with"
+                $"the last primary, site {site}, lacks this cluster's history after revision {common}; save it with"
                     + " 'store standby lost-writes' before you discard it with 'store standby rejoin'"
             )
             : Problems.Of(
                 ProblemReason.OtherIdentity,
-                $"site {site} is the primary, and its data is unrelated to this cluster's; save a snapshot of both, and"
+                $"this cluster's data is unrelated to that of the other sites; save a snapshot of each, and"
                     + " then either rejoin or promote this cluster"
             );
         problem.CommonRevision = common;

@@ -21,7 +21,8 @@ sealed class LinkRequestRunner(
     ReplicationTable table,
     TenantOperationRunner operations,
     TenantDefinitions definitions,
-    FenceRunner fences
+    FenceRunner fences,
+    LinkStepRunner steps
 )
 {
     StoreError WriteError => KeyspaceState.OfCluster(table.View).Writes;
@@ -105,7 +106,9 @@ sealed class LinkRequestRunner(
             return StoreError.None;
         }
         if (!table.View.Links.TryGetValue(tenant?.Id ?? 0, out var link))
-            return StoreError.LinkNotFound;
+            return tenant is { State: TenantState.Receiving } && request.Promote is { Force: true }
+                ? ServeCopy(tenant)
+                : StoreError.LinkNotFound;
         return request.KindCase switch
         {
             LinkRequest.KindOneofCase.Promote => RequestSwitchover(link, index),
@@ -113,6 +116,15 @@ sealed class LinkRequestRunner(
             LinkRequest.KindOneofCase.Rejoin when tenant is null => Rejoin(link, request.Rejoin),
             _ => StoreError.UnknownMethod,
         };
+    }
+
+    /// <summary>
+    /// A failover ends a move here. The former primary may have completed it, so the copy may be the only one.
+    /// </summary>
+    StoreError ServeCopy(Tenant tenant)
+    {
+        steps.EndMove(tenant, failure: "");
+        return StoreError.None;
     }
 
     StoreError RequestSwitchover(LinkState link, LogIndex index)

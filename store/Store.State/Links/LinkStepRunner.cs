@@ -158,7 +158,7 @@ sealed class LinkStepRunner(
         return StoreError.None;
     }
 
-    void EndMove(Tenant tenant, string failure)
+    public void EndMove(Tenant tenant, string failure)
     {
         table.Remove(tenant.Id);
         operations.End(

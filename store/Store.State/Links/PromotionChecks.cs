@@ -47,7 +47,10 @@ public static class PromotionChecks
         if ((LinkProtocol.Check(primary) ?? Obstacles(view, capacity).FirstOrDefault()) is { } problem)
             return problem;
         if (own is not { Role: ClusterRole.Standby, Cluster.Link: { Copy: null, Consent: null } link })
-            return Problems.Of(ProblemReason.SourceNotReady, $"this cluster does not follow site {primary.Site} yet");
+            return Problems.Of(
+                ProblemReason.SourceNotReady,
+                $"this cluster does not follow site {primary.Site} yet; wait until it has caught up"
+            );
         return primary.Role == ClusterRole.Primary || link.IsFencing
             ? null
             : Problems.Of(ProblemReason.SourceNotReady, $"site {primary.Site} is fenced for another switchover");
@@ -64,7 +67,7 @@ public static class PromotionChecks
             yield return Problems.Of(
                 ProblemReason.PrimaryResponds,
                 $"the response of site {witness.Site} shows that the primary may be running, so a failover could leave"
-                    + " two primaries; stop it first"
+                    + " two primaries and lose its latest writes"
             );
         else if (survey.States.FirstOrDefault(site => IsAhead(site, view)) is { } ahead)
             yield return Problems.Of(

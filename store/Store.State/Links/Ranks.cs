@@ -16,14 +16,6 @@ public static class Ranks
     public static bool Outranks(Epoch? epoch, Epoch? other) =>
         epoch?.Rank is { } rank && (other?.Rank is not { } lower || KeyOf(rank).CompareTo(KeyOf(lower)) > 0);
 
-    internal static Rank OfFork(Epoch epoch, long revision) =>
-        new()
-        {
-            ForkRevision = revision,
-            ForkTimeMs = epoch.PromotedTimeMs,
-            ForkId = epoch.Id,
-        };
-
     /// <summary>
     /// Returns the revision to which a fork skips. The fixed part separates it from the previous primary. The part that
     /// grows with time separates it from the forks of sites that it cannot reach, and makes the later of them win.
@@ -37,7 +29,7 @@ public static class Ranks
     }
 
     /// <summary>
-    /// Among data that has never forked, the older wins, so a site that was recreated by mistake loses.
+    /// Among data that has never forked, the first to have sites wins, so a site that was recreated by mistake loses.
     /// </summary>
     static (long, long, ulong, ulong) KeyOf(Rank rank) =>
         (rank.ForkRevision, -rank.ForkTimeMs, rank.ForkId, rank.Switchovers);

@@ -33,6 +33,11 @@ public static class SiteExchange
             MinProtocol = LinkProtocol.Min,
             MaxProtocol = LinkProtocol.Max,
             Site = replication.Site,
+            AuthRevision =
+                link is { Link.Stage: LinkStage.Following, Progress.SourceEpoch: var pulled }
+                && pulled == replication.Epochs[^1].Id
+                    ? view.Auth.Revision
+                    : 0,
             OwnsEpoch = replication.OwnsEpoch,
             HasCompleteData = !replication.IsCopying || link!.IsInstalling,
             IsSwitchingOver = link is { Link.Intent: not LinkIntent.Follow },
@@ -55,10 +60,16 @@ public static class SiteExchange
             return new() { Supersede = new() { Epochs = { epochs } } };
         var rollback = new DetectedRollback
         {
-            Epoch = other.Epochs.LastOrDefault()?.Id ?? 0,
+            Epoch = own.Latest?.Id ?? 0,
             Revision = other.Revision,
+            AuthRevision = other.AuthRevision,
         };
-        if (HasLost(own, view.Revision.Value, rollback))
+        // A restore raises the revision without writes, so only a site with a ranked epoch is a witness.
+        if (
+            other.Epochs is [.., { Rank: not null }]
+            && other.Epochs.Any(epoch => epoch.Id == rollback.Epoch)
+            && HasLost(own, view.Revision.Value, view.Auth.Revision, rollback)
+        )
             return new() { Rollback = new DetectedRollback(rollback) { Next = newEpoch() } };
         long? needed = other.HasNeededRevision ? other.NeededRevision : null;
         if (!own.OwnsEpoch || needed == own.Record.Slots.FirstOrDefault(each => each.Site == other.Site)?.Revision)
@@ -70,17 +81,19 @@ public static class SiteExchange
     }
 
     /// <summary>Returns whether a primary lacks a revision of its own epoch that another site has.</summary>
-    internal static bool HasLost(ReplicationView own, long revision, DetectedRollback other) =>
-        own is { OwnsEpoch: true, Epochs: [.., var epoch] } && epoch.Id == other.Epoch && revision < other.Revision;
+    internal static bool HasLost(ReplicationView own, long revision, ulong authRevision, DetectedRollback other) =>
+        own is { OwnsEpoch: true, Epochs: [.., var epoch] }
+        && epoch.Id == other.Epoch
+        && (revision < other.Revision || authRevision < other.AuthRevision);
 
     /// <summary>
     /// Returns the epochs up to the latest promotion that a site knows of. Those of a repaired site count only if they
     /// are related. Otherwise, restoring the wrong snapshot at a standby's site could fence the primary.
     /// </summary>
-    static IReadOnlyList<Epoch> LatestEpochs(ReplicationView own, SourceInfo other)
+    static List<Epoch> LatestEpochs(ReplicationView own, SourceInfo other)
     {
         if (other.Successor.Count > 0)
-            return other.Successor;
+            return [.. other.Successor];
         if (other.Epochs is [.., { Rank: null }] && !Lineage.AreRelated(own.Epochs, other.Epochs))
             return [];
         return [.. other.Epochs.Reverse().SkipWhile(epoch => epoch.Rank is null).Reverse()];

@@ -17,7 +17,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
     public LinkPlan Plan(uint? checksum, bool isFirstSite)
     {
         if (Own.OwnsEpoch)
-            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence());
+            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys());
         if (survey.PrimaryFor(Own) is { } primary)
             return LinkProtocol.Check(primary) is { } incompatible ? incompatible : PlanStandby(primary, checksum);
         if (survey.Failure is { } failure)
@@ -34,7 +34,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         var revision = view.Revision.Value;
         if (Own.IsCopying)
             return Copy(primary, isStaged: false);
-        if (Link.Consent is { } consent && consent.Epoch == primary.Epochs[^1].Id)
+        if (Link.Consent is { } consent && consent.Fork == primary.Epochs[^1].Rank?.ForkId)
             return Copy(primary, isStaged: !consent.InPlace);
         if (Link.Divergence is not null)
             return LinkAction.Wait;
@@ -75,6 +75,11 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
     Problem? CheckFence() =>
         Own.Role == ClusterRole.Fenced && !survey.States.Any(site => site.IsSwitchingOver)
             ? NotReady($"this cluster is fenced for a switchover that no site is running; {Advice()}")
+            : null;
+
+    Problem? CheckStandbys() =>
+        survey.States.FirstOrDefault(site => !site.HasNeededRevision) is { } diverged
+            ? NotReady($"site {diverged.Site} has diverged and does not follow this cluster; check its status")
             : null;
 
     string Advice()

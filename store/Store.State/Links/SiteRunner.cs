@@ -62,8 +62,30 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
 
     public StoreError RollBack(DetectedRollback rollback)
     {
-        if (rollback.Next is { } next && SiteExchange.HasLost(View, store.Revision, rollback))
+        if (rollback.Next is { } next && SiteExchange.HasLost(View, store.Revision, auth.View.Revision, rollback))
             epochs.Repair(next, EpochCause.Rollback);
+        return StoreError.None;
+    }
+
+    /// <summary>
+    /// Marks the revision at which a primary restarted. If its disks were reverted, a standby finds that it has
+    /// diverged, even after the history has been removed.
+    /// </summary>
+    public StoreError Restart(Epoch epoch)
+    {
+        if (View is { Role: ClusterRole.Primary, Cluster: not null, Latest: { } last })
+            table.Change(record =>
+                record.Epochs.Add(
+                    new Epoch(last)
+                    {
+                        Id = epoch.Id,
+                        PromotedTimeMs = epoch.PromotedTimeMs,
+                        Cause = EpochCause.Restart,
+                        StartRevision = store.Revision,
+                        InitialRevision = store.Revision,
+                    }
+                )
+            );
         return StoreError.None;
     }
 
@@ -76,7 +98,7 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
 
     /// <summary>
     /// Lets a cluster that was serving without sites continue, with the rank of new data. One that has just been
-    /// repaired gets no rank, so that it waits. A clone of another site's data gets a new, younger identity.
+    /// repaired gets no rank, so that it waits. A clone of another site's data gets a new identity.
     /// </summary>
     void RankServingEpoch(Epoch last, JoinSites join)
     {
@@ -84,9 +106,9 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
         if (last.Site == join.Site || (isRepair && store.Revision == last.InitialRevision))
             return;
         var isClone = View.Latest is not null;
-        var ranked = isClone ? new Epoch { Id = join.Link, PromotedTimeMs = last.PromotedTimeMs + 1 } : last.Clone();
+        var ranked = isClone ? new Epoch { Id = join.Link } : last.Clone();
         ranked.Site = join.Site;
-        ranked.Rank = Ranks.OfFork(ranked, revision: 0);
+        ranked.Rank = new Rank { ForkTimeMs = join.TimeMs, ForkId = ranked.Id };
         table.Change(record =>
         {
             record.Epochs[^1] = ranked;

@@ -33,6 +33,13 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
         );
     }
 
+    /// <summary>Returns whether every site that could be promoted has a change of the primary's tenants.</summary>
+    public bool AllHave(ulong epoch, ulong authRevision) =>
+        Failure is null
+        && States
+            .Where(site => site is { HasCompleteData: true } and ({ HasNeededRevision: true } or { OwnsEpoch: true }))
+            .All(site => site.Epochs[^1].Id == epoch && site.AuthRevision >= authRevision);
+
     /// <summary>Returns the promotion of a cluster above all revisions that the sites have reported.</summary>
     /// <param name="epoch">The ID and the start time of the new epoch.</param>
     public Fork ForkFor(ReplicationView own, Epoch epoch) =>

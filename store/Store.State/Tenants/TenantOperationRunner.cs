@@ -168,6 +168,8 @@ sealed class TenantOperationRunner(
         {
             // Another cluster may be serving the tenant, so it must not become active here again by accident.
             not TenantState.Deleting when tenant.State == TenantState.Moved => StoreError.TenantBusy,
+            // The keys of an unfinished move were never visible, so every restore would delete them.
+            TenantState.Restoring when tenant.State == TenantState.Receiving => StoreError.TenantBusy,
             TenantState.Deleting or TenantState.Importing => begin.WithData || usage[tenant.Id].Keys == 0
                 ? StoreError.None
                 : StoreError.TenantNotEmpty,

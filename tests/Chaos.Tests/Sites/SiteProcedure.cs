@@ -1,4 +1,3 @@
-using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using static Chaos.Tests.SiteRound;
 using static Store.Protocol.Replication.ReplicationService;

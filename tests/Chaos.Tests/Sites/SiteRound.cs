@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Protocol.Etcdserverpb;
 
 namespace Chaos.Tests;
 

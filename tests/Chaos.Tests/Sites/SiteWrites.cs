@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Protocol.Etcdserverpb;
 
 namespace Chaos.Tests;
 

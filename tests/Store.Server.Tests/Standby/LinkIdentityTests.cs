@@ -36,6 +36,20 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    public async Task Enabling_authentication_reaches_a_standby_that_already_has_the_users()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        await a.Root.Auth.AuthDisableAsync(new(), Options);
+        await b.UntilFollowingAsync(await a.Root.PutAsync("public"));
+
+        await a.Root.Auth.AuthEnableAsync(new(), Options);
+
+        await b.UntilFollowingAsync(await a.Root.PutAsync("secret"));
+        await RejectedAsync(StatusCode.PermissionDenied, () => ListAsync(b.As("stranger")));
+    }
+
+    [Fact]
     public async Task One_member_with_an_untrusted_certificate_does_not_hide_the_primary()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -127,42 +127,106 @@ public sealed class SiteRepairTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_primary_whose_disk_was_reverted_is_detected(bool hasServedAlone)
+    public async Task A_reverted_primary_waits_if_its_standby_has_later_keys_or_users(bool addsUser)
     {
         await using var sites = await SiteGroup.StartAsync();
         var (a, b) = sites;
-        var (data, saved) = (a.Member.DataDirectory, a.Member.DataDirectory + ".saved");
-        a.Kill();
-        Shell.Run("cp", "-a", data, saved).Succeeded();
-        await a.StartAsync();
-        await b.UntilFollowingAsync(await WriteAsync("original"));
-        a.Erase();
-        Directory.Move(saved, data);
-
-        if (!hasServedAlone)
+        await RevertAsync(a, async () =>
         {
-            await a.StartAsync("--site-startup-timeout=2m");
-            Assert.Equal(
-                ClusterRole.Waiting,
-                (await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback)).Role
+            if (!addsUser)
+            {
+                await b.UntilFollowingAsync(await a.Root.PutAsync("key"));
+                return;
+            }
+            await a.Root.Auth.UserAddAsync(new() { Name = "hired", Password = "secret" }, Options);
+            await Wait.UntilAsync(async () =>
+                (await b.Root.Auth.UserListAsync(new(), Options)).Users.Contains("hired")
             );
-            Assert.Contains("OtherSiteAhead", await a.FailAsync("promote --force --yes"));
-            return;
-        }
+        });
+
+        await a.StartAsync("--site-startup-timeout=2m");
+
+        await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback);
+        Assert.Equal(ClusterRole.Waiting, (await a.UntilProblemAsync(ProblemReason.SourceNotReady)).Role);
+    }
+
+    [Fact]
+    public async Task A_reverted_primary_that_has_served_alone_and_removed_its_history_is_not_copied()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        await RevertAsync(a, async () => await b.UntilFollowingAsync(await a.Root.PutAsync("good")));
         sites.Partition();
         await a.StartAsync("--site-startup-timeout=0s");
-        await WriteAsync("rewritten");
+        await a.Root.PutAsync("other");
+        await a.Root.PutAsync("other");
+        await a.RunAsync("erase-history --yes");
+
         sites.Heal();
+
+        Assert.Equal(2, (await b.UntilProblemAsync(ProblemReason.Diverged)).DivergedAfter);
+        Assert.Contains(
+            "site b has diverged",
+            (await a.UntilProblemAsync(ProblemReason.SourceNotReady)).Cluster.Progress.Problem.Message
+        );
+    }
+
+    [Fact]
+    public async Task The_hashes_find_a_difference_that_neither_the_epochs_nor_the_last_revision_show()
+    {
+        await using var sites = await SiteGroup.StartAsync("--site-startup-timeout=2m");
+        var (a, b) = sites;
+        await RevertAsync(a, () => WriteAsync("original"));
+        await RevertAsync(b, async () =>
+        {
+            // An empty standby cannot reveal that the primary was reverted.
+            b.Erase();
+            await Task.WhenAll(a.StartAsync(), b.StartAsync());
+            await WriteAsync("rewritten");
+        });
+
+        await b.StartAsync();
 
         Assert.Null((await b.UntilProblemAsync(ProblemReason.HashMismatch)).Cluster.Link.Verification);
         Assert.Equal(1, await b.MetricAsync("""blocked{reason="HashMismatch",tenant=""}"""));
 
-        // The last revision is the same in both histories, so its checksum shows nothing.
-        async Task<long> WriteAsync(string value)
+        async Task WriteAsync(string value)
         {
-            await a.UntilRoleAsync(ClusterRole.Primary);
             await a.Root.PutAsync("key", value);
-            return await a.Root.PutAsync("same");
+            await b.UntilFollowingAsync(await a.Root.PutAsync("same"));
         }
+    }
+
+    [Fact]
+    public async Task A_standby_that_the_other_sites_do_not_know_cannot_take_over()
+    {
+        await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
+        var (a, b) = sites;
+        var duplicate = sites.All[2];
+        duplicate.Erase();
+        a.Kill();
+        a.Member.Environment["STORE_SITES"] = $"a={a.Urls[0]},b={b.Urls[0]}";
+        duplicate.Member.Environment["STORE_SITE"] = "b";
+        await Task.WhenAll(a.StartAsync(), duplicate.StartAsync());
+        await duplicate.UntilFollowingAsync(await a.Root.PutAsync("key"));
+        await a.UntilAsync(status => status.Cluster.Progress.Problem is null);
+
+        Assert.Contains("could not be fenced", await duplicate.FailAsync("promote"));
+        duplicate.Kill();
+        duplicate.Member.Environment.Clear();
+        await duplicate.StartAsync();
+        Assert.Contains("cannot check the other sites", await duplicate.FailAsync("promote --force --yes"));
+    }
+
+    /// <summary>Runs a site for a while, and then stops it and reverts its disk.</summary>
+    static async Task RevertAsync(LoopbackSite site, Func<Task> undone)
+    {
+        var data = site.Member.DataDirectory;
+        site.Kill();
+        Shell.Run("cp", "-a", data, $"{data}.saved").Succeeded();
+        await site.StartAsync();
+        await undone();
+        site.Erase();
+        Directory.Move($"{data}.saved", data);
     }
 }

@@ -57,6 +57,9 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
             case 10 when pair.Random.Next(2) == 0 && IsStandby(cluster):
                 Rejoin(cluster);
                 break;
+            case 15 when pair.Random.Next(3) == 0:
+                Propose(pair.Other(cluster), new() { Restart = new() { Id = pair.NewId() } });
+                break;
             case 13 or 14:
                 // The history for the standby has reached its limit.
                 Propose(pair.Other(cluster), new() { Retain = new() { Site = pair.SiteOf(cluster) } });
@@ -114,7 +117,7 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
             || ViewOf(cluster).Replication.Cluster?.Link.Consent is not null
         )
             return;
-        var consent = new Consent { Epoch = epoch.Id, InPlace = pair.Random.Next(4) == 0 };
+        var consent = new Consent { Fork = epoch.Rank.ForkId, InPlace = pair.Random.Next(4) == 0 };
         Request(
             cluster,
             new()

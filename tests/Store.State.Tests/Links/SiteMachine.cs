@@ -14,12 +14,7 @@ sealed class SiteMachine
     public SiteMachine(string name, Machine? machine = null)
     {
         Machine = machine ?? new Machine();
-        Machine.Run(
-            new()
-            {
-                Incarnation = new() { Value = NewEpoch().Id, TimeMs = name[0] },
-            }
-        );
+        Machine.Run(new() { Incarnation = new() { Value = NewEpoch().Id } });
         Run(
             new()
             {
@@ -27,6 +22,7 @@ sealed class SiteMachine
                 {
                     Link = NewEpoch().Id,
                     Site = name,
+                    TimeMs = NewEpoch().PromotedTimeMs,
                     Others = { "a", "b", "c" },
                 },
             }

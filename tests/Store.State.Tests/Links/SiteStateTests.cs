@@ -91,7 +91,7 @@ public sealed class SiteStateTests
         Assert.Equal(ProblemReason.InsufficientDisk, b.Plan(trimmed).Problem?.Reason);
         Assert.Equal(StoreError.LinkChanged, b.Step(a.CopySteps(isStaged: false)[0]));
 
-        var consent = new Consent { Epoch = a.Own.Latest!.Id, InPlace = true };
+        var consent = new Consent { Fork = a.Own.Latest!.Rank.ForkId, InPlace = true };
         b.Run(new() { Request = new() { Rejoin = new() { Consent = consent } } });
 
         Assert.Equal(LinkAction.Copy, b.Plan(trimmed).Action);
@@ -177,6 +177,22 @@ public sealed class SiteStateTests
     [Fact]
     public void A_site_waits_after_the_restore_of_a_snapshot_from_before_it_had_sites() =>
         Assert.Equal(ClusterRole.Waiting, new SiteMachine("a", new Machine().Restored()).Own.Role);
+
+    [Fact]
+    public void An_older_cluster_that_gets_its_sites_later_does_not_displace_the_primary()
+    {
+        var older = new Machine();
+        older.Run(
+            new()
+            {
+                Incarnation = new() { Value = ulong.MaxValue, TimeMs = -1 },
+            }
+        );
+
+        SiteMachine.Primary("c", older).Contact(a);
+
+        Assert.Equal(ClusterRole.Primary, a.Own.Role);
+    }
 
     [Fact]
     public void A_clone_that_has_served_keeps_serving_when_it_gets_sites_and_loses_to_the_original()

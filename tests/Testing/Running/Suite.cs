@@ -39,7 +39,10 @@ public sealed partial class Suite(string executable, Selection selection, string
             "Detailed",
             .. options,
         ]);
-        List<TestOutcome> tests = File.Exists(report) ? TestOutcome.ReadAll(XDocument.Load(report)) : [];
+        // A control character in a test's message leaves the report empty.
+        List<TestOutcome> tests = new FileInfo(report) is { Exists: true, Length: > 0 }
+            ? TestOutcome.ReadAll(XDocument.Load(report))
+            : [];
         return SuiteResult.Judge(name, discovered, tests, run, elapsed.Elapsed);
     }
 
