@@ -14,7 +14,7 @@ namespace Kubernetes.Tests;
 public sealed class KubernetesStandbyTests
 {
     const string Namespace = "standby";
-    const string Backup = "backup: {target: {volume: {claimName: backups}}}";
+    const string Backup = "backup: {unencrypted: true, target: {volume: {claimName: backups}}}";
 
     [Fact]
     public async Task A_standby_switches_over_and_rejoins_with_its_lost_write_listed_after_a_failover()

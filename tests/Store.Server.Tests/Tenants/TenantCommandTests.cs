@@ -86,7 +86,7 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
     [Fact]
     public async Task An_import_with_an_implausible_revision_requires_a_higher_limit()
     {
-        const long Revision = 20_000_000_000_000;
+        const long Revision = 2 * State.Mvcc.RevisionLimits.DefaultMaxSource;
         await Cluster.CreateTenantAsync("bumped");
         await AssertFailsAsync(StatusCode.FailedPrecondition, CheckImportAsync);
         Assert.Equal(1, (await fixture.RunAsync($"configure --max-source-revision {long.MaxValue}")).ExitCode);

@@ -102,6 +102,7 @@ public sealed class MovingTenantTests
             "since",
             "completed_operations",
             "forgotten_until",
+            "move_keys",
         ];
         var source = machine
             .Tenant("shop")
