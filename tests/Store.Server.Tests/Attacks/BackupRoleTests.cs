@@ -78,6 +78,8 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.replication.ReplicationService/Cancel", new Links.CancelRequest(), false),
         ("storecluster.replication.ReplicationService/Rejoin", new Links.RejoinRequest(), false),
         ("storecluster.replication.ReplicationService/LostWrites", new Links.LostWritesRequest(), false),
+        ("storecluster.replication.ReplicationService/AuthorizeMove", new Links.AuthorizeMoveRequest(), false),
+        ("storecluster.replication.ReplicationService/EraseHistory", new Links.EraseHistoryRequest(), false),
         ("storecluster.replication.ReplicationSource/Describe", new Links.DescribeRequest(), false),
         ("storecluster.replication.ReplicationSource/Copy", new Links.CopyRequest(), false),
         ("storecluster.replication.ReplicationSource/Pull", new Links.PullRequest(), false),

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
@@ -209,10 +210,17 @@ public sealed class TenantEndpointTests(TenantEndpointTests.Fixture fixture)
         var channel = Connect("gone.test", ca.SignClient("gone"));
         Assert.Equal(StatusCode.OK, await PutAsync(channel));
         var source = new ReplicationSource.ReplicationSourceClient(cluster.Root.Invoker);
-        var info = await source.DescribeAsync(new() { Tenant = "gone" }, cancellationToken: Canceled);
+        var grant = new AuthorizeMoveRequest
+        {
+            Tenant = "gone",
+            KeyHash = ByteString.CopyFrom(SHA256.HashData("key"u8)),
+        };
+        var links = new ReplicationService.ReplicationServiceClient(cluster.Root.Invoker);
+        var identity = Lineage.IdentityOf(await links.AuthorizeMoveAsync(grant, cancellationToken: Canceled));
         var attempt = new Attempt { Link = 1, Number = 1 };
         await source.FenceAsync(
-            new() { Identity = Lineage.IdentityOf(info), Attempt = attempt },
+            new() { Identity = identity, Attempt = attempt },
+            new Metadata { { "replication-key", "key" }, { "replication-tenant", $"{identity.Tenant}" } },
             cancellationToken: Canceled
         );
 
