@@ -19,6 +19,9 @@ public sealed class Faults
     }
 
     [Fact]
+    public void FailsWithAControlCharacter() => Assert.Fail("\u0001");
+
+    [Fact]
     public void IsKilled() => Process.GetCurrentProcess().Kill();
 
     [Fact]

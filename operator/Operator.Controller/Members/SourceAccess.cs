@@ -5,8 +5,8 @@ using Store.Protocol.Replication;
 namespace Operator.Controller.Members;
 
 /// <summary>
-/// What the target of a tenant's move needs to replicate from a cluster. The credentials are the operator's own, which
-/// have the root role. A separate user would not limit access, because the replication API requires that role.
+/// What the target of a tenant's move needs to replicate from a cluster. The target uses the password once.
+/// It stores only the operator's certificate, which names no user (see <see cref="Core.Tls.DesiredCertificate"/>).
 /// </summary>
 /// <param name="urls">The members' URLs. Unlike the Service's name, they are in every member certificate.</param>
 sealed class SourceAccess(IReadOnlyList<string> urls, MemberTrust tls, string password)

@@ -5,18 +5,19 @@ namespace Operator.Core.Replication;
 /// <summary>Applies the parts of spec.replication that are not flags of the members.</summary>
 static class LinkRules
 {
-    /// <summary>Detaches a primary whose sites have been removed from the spec and from its members.</summary>
-    public static Decision? Sites(Diagnosis diagnosis)
-    {
-        var view = diagnosis.View;
-        if (CheckStartable(view) is { } problem)
-            return problem;
-        return
-            view is { Spec.Replication: null or { Sites: null }, Replication.Link: not null }
-            && !view.MemberPodSpecs.Any(ReplicationFeature.HasSites)
+    /// <summary>
+    /// Detaches a primary when its first member has restarted without sites, which waits for this step. If the sites
+    /// return to the spec, that member restarts again and recreates the link.
+    /// </summary>
+    public static Decision? Sites(Diagnosis diagnosis) =>
+        diagnosis.View
+            is {
+                Spec.Replication: null or { Sites: null },
+                Replication: { Link: not null, Role: StoreRole.Primary or StoreRole.Waiting, Obstacle: null }
+            } view
+        && !view.Pods.All(pod => ReplicationFeature.HasSites(pod.Spec))
             ? new RemoveLink()
-            : null;
-    }
+            : CheckStartable(diagnosis.View);
 
     /// <summary>Declines a restart after which the members would not start, or could not reach the primary.</summary>
     public static Decision.Decline? CheckStartable(ClusterView view) =>

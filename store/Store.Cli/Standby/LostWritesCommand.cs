@@ -23,6 +23,10 @@ static class LostWritesCommand
         replayed. Changes to users, roles, tenants and leases are not listed.
         """;
 
+    internal const string AuthWarning =
+        "warning: this cluster has changes to users, roles or tenants that the primary may lack; compare the output of"
+        + " 'etcdctl user list', 'etcdctl role list' and 'store tenant list', and repeat recent password changes";
+
     static readonly string[] Header = ["REVISION", "TIME", "TENANT", "OPERATION", "KEY", "VALUE"];
 
     public static Command Create() =>
@@ -45,6 +49,8 @@ static class LostWritesCommand
         }
         if (!run.IsJson)
             await run.Out.WriteLineAsync($"Lost writes after revision {last.CommonRevision}: {count}");
+        if (last.HasAuthChanges)
+            await run.Error.WriteLineAsync(AuthWarning);
         if (last.IncompleteUntil > 0)
             await run.Error.WriteLineAsync(
                 $"warning: the list is incomplete, because the history up to revision {last.IncompleteUntil} has been"

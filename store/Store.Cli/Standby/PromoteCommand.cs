@@ -60,6 +60,8 @@ static class PromoteCommand
             return run.Report(status, plan, "Nothing was changed.");
         if (prompts && !run.Confirm($"{plan} Continue?"))
             return run.Decline();
+        if (request.Force && !prompts && status.Epochs.Count == 0)
+            await run.Error.WriteLineAsync("warning: this cluster has no data, so a promotion starts it empty");
         status = await run.Link.WaitAsync(
             await run.Link.PromoteAsync(request),
             link => link.Link.Intent != LinkIntent.SwitchOver,

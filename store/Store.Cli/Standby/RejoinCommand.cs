@@ -88,6 +88,8 @@ static class RejoinCommand
         await run.Out.WriteLineAsync(ControlCharacters.Escape(status.Plan));
         if (status.DivergedAfter > 0)
             await run.Out.WriteLineAsync(await DescribeLostWritesAsync(run));
+        if (status.Cluster.Link.Divergence is { HasAuthChanges: true })
+            await run.Error.WriteLineAsync(LostWritesCommand.AuthWarning);
         return run.Confirm("Replace this cluster's data?");
     }
 

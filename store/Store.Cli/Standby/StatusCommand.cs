@@ -36,7 +36,7 @@ static class StatusCommand
                     : "",
             ],
             ["Revision:", $"{status.Header.Revision}"],
-            ["Epoch:", status.Epochs is [.., var epoch] ? Describe(epoch) : ""],
+            ["Epoch:", Describe(status.Epochs)],
             .. status.Cluster is { } link ? LinkFormat.Fields(link) : [],
             .. status.Readiness is { } readiness ? Fields(readiness, status.Cluster!.Progress.Problem) : [],
             .. status.Slots.Select(Describe),
@@ -61,11 +61,24 @@ static class StatusCommand
     static string[] Describe(Slot slot) =>
         ["Retaining:", $"history after revision {slot.Revision} for site {ControlCharacters.Escape(slot.Site)}"];
 
-    static string Describe(Epoch epoch) =>
-        epoch.Cause == EpochCause.Creation
-            ? "0"
-            : $"{epoch.Number} ({epoch.Cause.ToString().ToLowerInvariant()} after revision {epoch.StartRevision}, at"
-                + $" {LinkFormat.Time(epoch.PromotedTimeMs)})";
+    /// <summary>
+    /// A repair has its own epoch, which precedes that of the promotion and has the relevant revision.
+    /// </summary>
+    static string Describe(IList<Epoch> epochs) =>
+        epochs switch
+        {
+            [] => "",
+            [.., { Cause: EpochCause.Creation }] => "0",
+            [.., { Rank: null } repair, { Rank: not null } epoch] when repair.Cause == epoch.Cause => Describe(
+                epoch,
+                repair.StartRevision
+            ),
+            [.., var epoch] => Describe(epoch, epoch.StartRevision),
+        };
+
+    static string Describe(Epoch epoch, long start) =>
+        $"{epoch.Number} ({epoch.Cause.ToString().ToLowerInvariant()} after revision {start}, at"
+        + $" {LinkFormat.Time(epoch.PromotedTimeMs)})";
 
     static string[] Describe(LinkStatus move) =>
         ["Receiving tenant:", $"{ControlCharacters.Escape(move.Tenant)}: {LinkFormat.Summary(move)}"];

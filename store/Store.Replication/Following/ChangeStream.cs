@@ -45,7 +45,6 @@ sealed class ChangeStream(
             SourceRevision = info.Revision,
             SourceRole = info.Role,
             SourceSite = info.Site,
-            SourceEpoch = 0,
             CopiedBytes = 0,
             TotalBytes = info.Bytes,
             Problem = null,
@@ -110,7 +109,7 @@ sealed class ChangeStream(
         }
         var attempt = new Attempt { Link = link.Id, Number = link.Attempt };
         if (!await source.FenceAsync(new() { Identity = identity, Attempt = attempt }, canceled))
-            return await FailAsync(link, FenceRejected());
+            return await FailAsync(link, FenceRejected(link));
         if (!await CatchUpAsync())
             return false;
         if (await CompareAsync(verified) is { } mismatch)
@@ -193,7 +192,6 @@ sealed class ChangeStream(
             SyncedTimeMs = syncedMs,
             SourceSite = info.Site,
             SourceQuotaBytes = info.QuotaBytes,
-            SourceEpoch = identity.Epoch,
             Problem =
                 pulled.SourceRole == ClusterRole.Fenced && !writer.Current.Link.IsFencing
                     ? Problems.Of(ProblemReason.SourceNotReady, "the source is fenced; check its status")
@@ -202,10 +200,13 @@ sealed class ChangeStream(
 
     static bool IsCurrent(PullResponse pulled) => pulled.Batch.Revision >= pulled.SourceRevision;
 
-    static Problem FenceRejected() =>
+    static Problem FenceRejected(Link link) =>
         Problems.Of(
             ProblemReason.SourceNotReady,
-            "the source could not be fenced: it is not the primary, it is switching over to another target, the"
-                + " tenant is being restored, or a cluster in the source's --sites is unreachable or is not this one"
+            link.Site.Length > 0
+                ? "the primary could not be fenced: it is switching over to another site, or its --sites lists another"
+                    + " cluster under this site's name"
+                : "the source could not be fenced: the tenant is being restored or has moved to another target, or a"
+                    + " standby of the source is not following it"
         );
 }

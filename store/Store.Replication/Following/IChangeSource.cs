@@ -29,4 +29,12 @@ public interface IChangeSource : IDisposable
     Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken);
 
     Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Gives up the key of a move, if the source uses keys.</summary>
+    Task RevokeAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Returns the epochs of a site that rejects the key, or <c>null</c> if they cannot be read.</summary>
+    /// <param name="origin">The ID of the caller's first epoch.</param>
+    Task<SourceInfo?> TryReadEpochsAsync(ulong origin, CancellationToken cancellationToken) =>
+        Task.FromResult<SourceInfo?>(null);
 }

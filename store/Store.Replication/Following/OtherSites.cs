@@ -1,3 +1,4 @@
+using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State;
 using Store.State.Links;
@@ -8,6 +9,8 @@ namespace Store.Replication.Following;
 /// <param name="sources">The sites by name.</param>
 public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> sources) : IDisposable
 {
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Whether this cluster's site precedes all others in the configuration.</summary>
     public bool IsFirstSite { get; init; }
 
@@ -34,28 +37,53 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
         {
             var contact = await ContactAsync(site, request, canceled);
             if (
-                contact.State is { } state
-                && await LearnAsync(target, state, canceled) is not StoreError.None and var error
+                await LearnAsync(target, contact, canceled) is { } command
+                && await target.ProposeAsync(command, canceled) is not StoreError.None and var error
             )
                 throw LinkWriter.Rejected(error);
             return contact;
         }
     }
 
-    /// <summary>Applies what a cluster concludes from the state of another site.</summary>
-    public static async Task<StoreError> LearnAsync(
+    /// <summary>Repeats the survey until it meets a condition.</summary>
+    public async Task<SiteSurvey> SurveyUntilAsync(
         IChangeTarget target,
-        SourceInfo other,
+        Func<SiteSurvey, bool> condition,
         CancellationToken canceled
-    ) =>
-        SiteExchange.Learn(target.View, other, target.NewEpoch) is { } command
-            ? await target.ProposeAsync(command, canceled)
-            : StoreError.None;
+    )
+    {
+        while (true)
+        {
+            try
+            {
+                if (await SurveyAsync(target, checksumRevision: 0, canceled) is var survey && condition(survey))
+                    return survey;
+            }
+            catch (ReplicationException)
+            {
+                // This cluster has lost its leader, so the responses must be applied again.
+            }
+            await target.DelayAsync(RetryDelay, canceled);
+        }
+    }
 
     public void Dispose()
     {
         foreach (var source in sources.Values)
             source.Dispose();
+    }
+
+    async Task<ReplicationCommand?> LearnAsync(IChangeTarget target, SiteContact contact, CancellationToken canceled)
+    {
+        if (contact.State is { } state)
+            return SiteExchange.Learn(target.View, state, target.NewEpoch);
+        // The key may have been rotated while this site was down, which must not hide a promotion.
+        return
+            contact.Problem!.Reason == ProblemReason.AccessDenied
+            && target.View.Replication.Epochs is [var origin, ..]
+            && await sources[contact.Site].TryReadEpochsAsync(origin.Id, canceled) is { } epochs
+            ? SiteExchange.LearnPromotion(target.View.Replication, epochs)
+            : null;
     }
 
     async Task<SiteContact> ContactAsync(string site, DescribeRequest request, CancellationToken canceled)

@@ -105,7 +105,18 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
                 view.Auth.Tenants.Find(tenant)?.Name ?? "",
                 link.Identity.Tenant
             );
-            await RunUntilDeniedAsync(new MoveWorker(open.Source, target, tenant), tenant, canceled);
+            try
+            {
+                await RunUntilDeniedAsync(new MoveWorker(open.Source, target, tenant), tenant, canceled);
+            }
+            finally
+            {
+                // A move must be able to end while its source is down, so a failure only leaves the key valid.
+                if (node.View.Replication is { Role: ClusterRole.Primary } now && !now.Links.ContainsKey(tenant))
+                    await open
+                        .Source.RevokeAsync(CancellationToken.None)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 

@@ -53,7 +53,8 @@ public sealed class LinkService(
             return conflict;
         if (request.DryRun)
             return Describe();
-        await AuthorizeAsync(request, key, call);
+        if (!request.Source.IsEtcd)
+            await AuthorizeAsync(request, key, call);
         var create = new CreateLink
         {
             Tenant = request.Tenant,
@@ -68,15 +69,13 @@ public sealed class LinkService(
     }
 
     public ValueTask<RpcResult> CancelAsync(CancelRequest request, RpcCall call) =>
-        request is { Tenant: "", Remove: true } && sources.Sites is not null
-            ? new(Rejected("this member still has sites; restart every member without --sites first"))
-            : ProposeAsync(
-                new()
-                {
-                    Request = new() { Tenant = request.Tenant, Cancel = request },
-                },
-                call
-            );
+        ProposeAsync(
+            new()
+            {
+                Request = new() { Tenant = request.Tenant, Cancel = request },
+            },
+            call
+        );
 
     async Task<SourceInfo> AuthorizeAsync(FollowRequest request, string? key, RpcCall call)
     {

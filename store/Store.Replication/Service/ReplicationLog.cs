@@ -57,6 +57,13 @@ static partial class ReplicationLog
     )]
     public static partial void WrongSite(ILogger logger, string siteOfData, string siteOfMember);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "the cluster has other sites, but this member cannot check whether one was promoted; start it with"
+            + " --sites, or run 'store standby detach' if they are retired"
+    )]
+    public static partial void SitesMissing(ILogger logger, string site);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "replication failed unexpectedly; retrying")]
     public static partial void WorkerFailed(ILogger logger, Exception exception);
 

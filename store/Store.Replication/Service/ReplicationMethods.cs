@@ -25,9 +25,9 @@ public static class ReplicationMethods
     /// A target's requests do not queue behind those of clients, so that client load does not increase the replication
     /// lag.
     /// </summary>
-    public static RpcMethod[] Methods(SourceService source)
+    public static RpcMethod[] Methods(SourceService source, LinkAuthentication callers)
     {
-        var link = ForLinks(source.AuthenticateAsync);
+        var link = ForLinks(callers.CheckKeyAsync);
         return
         [
             new Unary<AuthorizeMoveRequest>(source.AuthorizeMoveAsync, RootOnly, Write),
@@ -37,6 +37,11 @@ public static class ReplicationMethods
             new Unary<DigestRequest>(source.DigestAsync, link, Unmetered) { Flow = FlowClass.Exempt },
             new Unary<FenceRequest>(source.FenceAsync, link, Write) { Flow = FlowClass.Exempt },
             new Unary<UnfenceRequest>(source.UnfenceAsync, link, Write) { Flow = FlowClass.Exempt },
+            new Unary<RevokeRequest>(source.RevokeAsync, link, Write) { Flow = FlowClass.Exempt },
+            new Unary<EpochsRequest>(source.EpochsAsync, ForLinks(callers.CheckOriginAsync), Unmetered)
+            {
+                Flow = FlowClass.Exempt,
+            },
         ];
     }
 }

@@ -63,7 +63,7 @@ public sealed class SiteService(
             return Rejected($"{rejection}. To fail over, stop or isolate the primary and use --force. {Loss(view)}");
         return request.DryRun
             ? links.Describe($"A failover is possible, but {rejection}. {Loss(view)}.")
-            : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view.Replication, target.NewEpoch()) }, call);
+            : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view, target.NewEpoch()) }, call);
     }
 
     public async ValueTask<RpcResult> RejoinAsync(RejoinRequest request, RpcCall call)

@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
+using Store.Node.Loop;
 using Store.Protocol.Replicated;
 using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.State;
+using Store.State.Views;
 
 namespace Store.Replication.Service;
 
@@ -10,36 +12,23 @@ namespace Store.Replication.Service;
 /// Contacts the other sites when a member starts. Until then the member does not serve as the primary, because another
 /// site may have been promoted while it was down.
 /// </summary>
-public sealed class SiteStartup(IChangeTarget target, SourceFactory sources, SiteOptions sites, ILogger logger)
+public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory sources, ILogger logger)
 {
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Completes when the member may act in the role that its replicated state has.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    public Task RunAsync(CancellationToken stopping) =>
+        sources.Sites is { } sites ? ContactSitesAsync(sites, stopping) : AwaitDetachAsync(stopping);
+
+    async Task ContactSitesAsync(SiteOptions sites, CancellationToken stopping)
     {
-        var join = new JoinSites
-        {
-            Link = target.NewId(),
-            Site = sites.Name,
-            TimeMs = target.Now.WallMs,
-            Others = { sites.Others },
-        };
-        while (await target.ProposeAsync(new() { Join = join }, stopping) is not StoreError.None and var error)
-        {
-            if (error == StoreError.LinkBusy)
-                ReplicationLog.WrongSite(logger, target.View.Replication.Site, sites.Name);
-            await target.DelayAsync(error == StoreError.LinkBusy ? TimeSpan.FromMinutes(1) : RetryDelay, stopping);
-        }
-        var putBytes = target.View.TotalPutBytes;
+        await JoinAsync(sites, stopping);
+        var started = target.View;
         var deadlineMs = target.Now.MonotonicMs + (long)sites.StartupTimeout.TotalMilliseconds;
+        using var others = sources.OpenSites();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var contact = ContactAllAsync(ended.Token);
-        // If other members are serving writes, only this member has restarted, and waiting would prevent nothing.
-        while (
-            !contact.IsCompletedSuccessfully
-            && target.View is { Replication.OwnsEpoch: true } view
-            && view.TotalPutBytes <= putBytes
-        )
+        var contact = others.SurveyUntilAsync(target, survey => survey.Failure is null, ended.Token);
+        while (!contact.IsCompletedSuccessfully && MayBeSuperseded(started))
         {
             if (
                 target.Now.MonotonicMs >= deadlineMs
@@ -54,21 +43,41 @@ public sealed class SiteStartup(IChangeTarget target, SourceFactory sources, Sit
         await ended.CancelAsync();
     }
 
-    async Task ContactAllAsync(CancellationToken canceled)
+    /// <summary>A site that has lost its flags could never be fenced, so its wait has no timeout.</summary>
+    async Task AwaitDetachAsync(CancellationToken stopping)
     {
-        using var others = sources.OpenSites();
-        while (true)
+        while (node.IsReplaying)
+            await target.DelayAsync(RetryDelay, stopping);
+        while (target.View.Replication.Cluster is not null && await target.ReadIndexAsync(stopping) != StoreError.None)
+            await target.DelayAsync(RetryDelay, stopping);
+        var started = target.View;
+        if (started.Replication.Cluster is not null)
+            ReplicationLog.SitesMissing(logger, started.Replication.Site);
+        while (MayBeSuperseded(started))
+            await target.DelayAsync(RetryDelay, stopping);
+    }
+
+    /// <summary>
+    /// If other members are serving writes, only this one has restarted, and waiting prevents nothing.
+    /// </summary>
+    bool MayBeSuperseded(StateView started) =>
+        target.View is { Replication: { OwnsEpoch: true, Cluster: not null } } view
+        && view.TotalPutBytes <= started.TotalPutBytes;
+
+    async Task JoinAsync(SiteOptions sites, CancellationToken stopping)
+    {
+        var join = new JoinSites
         {
-            try
-            {
-                if (await others.SurveyAsync(target, checksumRevision: 0, canceled) is { Failure: null })
-                    return;
-            }
-            catch (ReplicationException)
-            {
-                // This cluster has lost its leader, so the responses must be applied again.
-            }
-            await target.DelayAsync(RetryDelay, canceled);
+            Link = target.NewId(),
+            Site = sites.Name,
+            TimeMs = target.Now.WallMs,
+            Others = { sites.Others },
+        };
+        while (await target.ProposeAsync(new() { Join = join }, stopping) is not StoreError.None and var error)
+        {
+            if (error == StoreError.LinkBusy)
+                ReplicationLog.WrongSite(logger, target.View.Replication.Site, sites.Name);
+            await target.DelayAsync(error == StoreError.LinkBusy ? TimeSpan.FromMinutes(1) : RetryDelay, stopping);
         }
     }
 }

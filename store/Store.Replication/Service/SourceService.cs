@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Store.Node.Loop;
+using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.Replication.Sources;
@@ -11,6 +11,7 @@ using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Links;
 using Store.State.Views;
+using static Store.Replication.Service.LinkAuthentication;
 
 namespace Store.Replication.Service;
 
@@ -28,24 +29,6 @@ public sealed class SourceService(
 
     readonly ulong process = target.NewId();
 
-    /// <summary>Checks the caller's key before its request is read.</summary>
-    public async ValueTask<StoreError> AuthenticateAsync(RpcCall call)
-    {
-        var hash = ReplicationKeys.Hash(call.Http.Request.Headers[ReplicationKeys.KeyHeader].ToString());
-        var id = TenantOf(call);
-        if (id == 0)
-            return sources.IsSiteKey(hash) ? StoreError.None : StoreError.PermissionDenied;
-        // The key may have just been added through another member.
-        if (CheckMoveKey() != StoreError.None && await node.ReadIndexAsync(call) is not StoreError.None and var error)
-            return error;
-        return CheckMoveKey();
-
-        StoreError CheckMoveKey() =>
-            node.View.Auth.Tenants.Find(id) is not { } tenant ? StoreError.TenantNotFound
-            : tenant.Record.MoveKeys.Contains(hash) ? StoreError.None
-            : StoreError.PermissionDenied;
-    }
-
     public async ValueTask<RpcResult> DescribeAsync(DescribeRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
@@ -56,12 +39,18 @@ public sealed class SourceService(
                 return new Status(
                     StatusCode.FailedPrecondition,
                     $"the caller is not one of the other sites of {sources.Sites!.Name}; give every site the same"
-                        + " --sites"
-                        + " and its own --site"
+                        + " --sites and its own --site"
                 );
-            (await OtherSites.LearnAsync(target, caller, call.Aborted)).ThrowIfFailed();
+            if (SiteExchange.Learn(node.View, caller, target.NewEpoch) is { } learned)
+                (await target.ProposeAsync(learned, call.Aborted)).ThrowIfFailed();
         }
         return Describe(request);
+    }
+
+    public ValueTask<RpcResult> EpochsAsync(EpochsRequest request, RpcCall call)
+    {
+        var record = node.View.Replication.Record;
+        return new(RpcResult.Of(new SourceInfo { Epochs = { record.Epochs }, Successor = { record.Successor } }));
     }
 
     public async ValueTask<RpcResult> AuthorizeMoveAsync(AuthorizeMoveRequest request, RpcCall call)
@@ -72,6 +61,12 @@ public sealed class SourceService(
             ? await node.ReadIndexAsync(call)
             : await node.ProposeAsync(new() { Replication = new() { Authorize = request } }, call, identity);
         return result.Failed ? result : Describe(new DescribeRequest { Tenant = request.Tenant });
+    }
+
+    public ValueTask<RpcResult> RevokeAsync(RevokeRequest request, RpcCall call)
+    {
+        var revoke = new RevokeMoveKey { Tenant = TenantOf(call), KeyHash = KeyHashOf(call) };
+        return node.ProposeAsync(new() { Replication = new() { Revoke = revoke } }, call, identity);
     }
 
     public async Task CopyAsync(CopyRequest request, RpcCall call)
@@ -120,8 +115,8 @@ public sealed class SourceService(
         if (result.Failed || TenantOf(call) == 0 || node.View.Replication.Cluster is null)
             return result;
         // After a failover without the fence, two clusters would serve the tenant.
-        var authRevision = node.View.Auth.Revision;
-        return await SurveyUntilAsync(survey => survey.AllHave(request.Identity!.Epoch, authRevision)) is not null
+        var authVersion = node.View.Auth.Version;
+        return await SurveyUntilAsync(survey => survey.AllHave(request.Identity!.Epoch, authVersion)) is not null
             ? result
             : StoreError.FenceRejected;
     }
@@ -137,8 +132,7 @@ public sealed class SourceService(
     /// </summary>
     async Task<bool> IsUnlistedAsync() =>
         node.View.Replication is { Role: ClusterRole.Primary, Cluster.Progress.Problem: null }
-        && await SurveyUntilAsync(_ => true) is { Failure: null } survey
-        && !survey.States.Any(site => site.IsSwitchingOver);
+        && await SurveyUntilAsync(_ => true) is { RulesOutSwitchover: true };
 
     /// <summary>
     /// Returns the first survey of the other sites that meets a condition, or <c>null</c> after a timeout.
@@ -149,31 +143,12 @@ public sealed class SourceService(
         using var sites = sources.OpenSites();
         try
         {
-            SiteSurvey survey;
-            while (!condition(survey = await sites.SurveyAsync(target, checksumRevision: 0, timeout.Token)))
-                await target.DelayAsync(TimeSpan.FromMilliseconds(20), timeout.Token);
-            return survey;
+            return await sites.SurveyUntilAsync(target, condition, timeout.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException or ReplicationException)
+        catch (OperationCanceledException)
         {
             return null;
         }
-    }
-
-    /// <summary>Returns the ID of the tenant that the caller's key is for, or 0 for a site.</summary>
-    static uint TenantOf(RpcCall call) =>
-        uint.TryParse(
-            call.Http.Request.Headers[ReplicationKeys.TenantHeader].ToString(),
-            CultureInfo.InvariantCulture,
-            out var id
-        )
-            ? id
-            : 0;
-
-    static void RequireScope(RpcCall call, uint? tenant)
-    {
-        if ((tenant ?? 0) != TenantOf(call))
-            throw StatusMapping.ToException(StoreError.PermissionDenied);
     }
 
     RpcResult Describe(DescribeRequest request)

@@ -23,7 +23,7 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant, F
     readonly SourceMembers members = new(
         clients,
         tenant.Length == 0
-            ? $"use the same {ReplicationKeys.FileName} at every site"
+            ? $"start every site with --sites and the same {ReplicationKeys.FileName}"
             : "run 'store tenant move' with --from again"
     );
 
@@ -87,6 +87,33 @@ sealed class ClusterSource(IReadOnlyList<MemberClient> clients, string tenant, F
             StatusCode.NotFound,
             cancellationToken
         );
+
+    public Task RevokeAsync(CancellationToken cancellationToken) =>
+        CallAsync(
+            (client, call) => client.RevokeAsync(new(), call),
+            RequestTimeout,
+            StatusCode.NotFound,
+            cancellationToken
+        );
+
+    public async Task<SourceInfo?> TryReadEpochsAsync(ulong origin, CancellationToken cancellationToken)
+    {
+        var headers = new Metadata { { ReplicationKeys.OriginHeader, $"{origin}" } };
+        try
+        {
+            return await members.CallAsync(
+                (channel, call) =>
+                    new ReplicationSourceClient(channel).EpochsAsync(new(), call.WithHeaders(headers)).ResponseAsync,
+                RequestTimeout,
+                expected: null,
+                cancellationToken
+            );
+        }
+        catch (ReplicationException)
+        {
+            return null;
+        }
+    }
 
     public void Dispose() => members.Dispose();
 

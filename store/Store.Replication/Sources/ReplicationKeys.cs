@@ -16,6 +16,7 @@ public static class ReplicationKeys
     public const string FileName = "replication.key";
     internal const string KeyHeader = "replication-key";
     internal const string TenantHeader = "replication-tenant";
+    internal const string OriginHeader = "replication-origin";
     const int MinLength = 32;
 
     /// <summary>Reads one key per line. The first is sent and all are accepted, which allows a rotation.</summary>

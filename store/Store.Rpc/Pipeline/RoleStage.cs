@@ -108,7 +108,7 @@ sealed class RoleStage : RpcStage
             return StoreError.None;
         // The state machine checks the other writes, but it cannot know that this member is still starting.
         if (!ServesKeys(call))
-            return role.IsUnconfirmed(node.View) && WritesData(call.Method) ? keyspace.Writes : StoreError.None;
+            return role.IsUnconfirmed(node.View) && WritesData(call) ? keyspace.Writes : StoreError.None;
         var isLocalRead =
             call.Request is RangeRequest { Serializable: true }
             || call.Method.IsServedByLearners(call.Request)
@@ -138,11 +138,12 @@ sealed class RoleStage : RpcStage
             );
     }
 
-    /// <summary>A login is a public write, which an administrator needs in order to read the status.</summary>
-    static bool WritesData(RpcMethod method) =>
-        method.Has(MethodTraits.Writes)
-        && method.Access != AccessRule.Public
-        && !SiteServices.Contains(method.Descriptor.Service.FullName);
+    /// <summary>An administrator must be able to log in, which is a public write, and to detach the cluster.</summary>
+    static bool WritesData(RpcCall call) =>
+        call.Method.Has(MethodTraits.Writes)
+        && call.Method.Access != AccessRule.Public
+        && call.Request is not Protocol.Replication.CancelRequest
+        && !SiteServices.Contains(call.Method.Descriptor.Service.FullName);
 
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);
 

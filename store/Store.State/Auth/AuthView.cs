@@ -62,6 +62,9 @@ public sealed record AuthView(
         ImmutableDictionary<string, AuthRole>.Empty
     );
 
+    /// <summary>Increases with every change, including enabling authentication, which keeps the revision.</summary>
+    public ulong Version => 2 * Revision + (Enabled ? 1UL : 0);
+
     /// <summary>Orders names by their UTF-8 bytes, which is how etcd lists and stores them.</summary>
     public static readonly IComparer<string> NameOrder = Comparer<string>.Create(
         (a, b) => Encoding.UTF8.GetBytes(a).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(b))

@@ -59,7 +59,7 @@ sealed class AppliedState
 
         ReplicatedLeases = leases;
         var failover = new FailoverRunner(Store, Auth, Tenants, TenantOperations, skipper);
-        Epochs = new EpochRunner(Store, Links, leases, failover);
+        Epochs = new EpochRunner(Store, Auth, Links, leases, failover);
         Sites = new SiteRunner(Store, Auth, Links, Epochs);
         Copies = new CopyRunner(engine, batch, Cluster, Links, Epochs);
         var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices, Copies);

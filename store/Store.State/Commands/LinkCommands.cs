@@ -63,9 +63,10 @@ static class LinkCommands
             Kind.Join => state.Sites.Join(link.Join),
             Kind.Supersede => state.Sites.Supersede(link.Supersede.Epochs),
             Kind.Rollback => state.Sites.RollBack(link.Rollback),
-            Kind.Restart => state.Sites.Restart(link.Restart),
+            Kind.Restart => state.Epochs.Restart(link.Restart),
             Kind.Retain => state.Sites.Retain(link.Retain),
             Kind.Authorize => state.Fences.Authorize(link.Authorize),
+            Kind.Revoke => state.Fences.Revoke(link.Revoke),
             _ => StoreError.UnknownMethod,
         };
         return new(error, new FenceResponse { Header = state.Header() })

@@ -92,8 +92,7 @@ public sealed class ChangeReader
         var isCurrent = batch.Revision == View.Revision.Value;
         // A lease that comes and goes between two lists leaves the digest as it was, but must be removed at the target.
         response.LeaseDigest = usesLeases ? 0 : request.LeaseDigest;
-        // As in etcd, enabling authentication is the only change that keeps the auth revision.
-        response.AuthVersion = 2 * View.Auth.Revision + (View.Auth.Enabled ? 1UL : 0);
+        response.AuthVersion = View.Auth.Version;
         if (request.AuthVersion != response.AuthVersion)
             batch.Auth = Auth();
         if (request.WithMetadata && isCurrent && response.LeaseDigest != View.LeaseDigest)

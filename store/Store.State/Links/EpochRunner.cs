@@ -1,15 +1,24 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft;
+using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
 
 namespace Store.State.Links;
 
 /// <summary>Changes the cluster's epochs, when it is created, repaired or promoted, or follows another site.</summary>
-sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicator leases, FailoverRunner failover)
+sealed class EpochRunner(
+    MvccStore store,
+    AuthTable auth,
+    ReplicationTable table,
+    LeaseReplicator leases,
+    FailoverRunner failover
+)
 {
     ReplicationView View => table.View;
+
+    public HistoryPosition Position => new(store.Revision, auth.View.Version);
 
     /// <summary>
     /// Names the epoch of a new or restored cluster. A restore cannot choose a random ID, because it runs separately
@@ -41,18 +50,31 @@ sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicato
             );
         if (View is not { Epochs: [.., { Id: not 0 } last], Cluster: null or { Link.Stage: LinkStage.Monitoring } })
             return;
-        var repaired = new Epoch(epoch)
-        {
-            Number = last.Number,
-            Cause = cause,
-            StartRevision = store.Revision,
-            InitialRevision = store.Revision,
-        };
+        var repaired = new Epoch(StartingNow(epoch)) { Number = last.Number, Cause = cause };
         table.Change(record =>
         {
             record.Epochs.Add(repaired);
             record.Fence = null;
         });
+    }
+
+    /// <summary>
+    /// Marks the position at which a primary restarted. If its disks were reverted, a standby finds that it has
+    /// diverged, even after the history has been removed. A fenced primary keeps the epoch that its successor
+    /// continues.
+    /// </summary>
+    public StoreError Restart(Epoch epoch)
+    {
+        if (View is not { Role: ClusterRole.Primary, Cluster: not null, Latest: { } last })
+            return StoreError.None;
+        var restarted = new Epoch(StartingNow(last))
+        {
+            Id = epoch.Id,
+            PromotedTimeMs = epoch.PromotedTimeMs,
+            Cause = EpochCause.Restart,
+        };
+        table.Change(record => record.Epochs.Add(restarted));
+        return StoreError.None;
     }
 
     /// <summary>Promotes the cluster without the consent of a primary.</summary>
@@ -76,6 +98,7 @@ sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicato
         {
             long[] known = [store.Revision, link.Progress.SourceRevision, latest.InitialRevision, fork.KnownRevision];
             failover.FailOver(Ranks.ForkRevision(known.Max(), latest.Rank, epoch.PromotedTimeMs), index);
+            failover.FenceMoved(fork.MovedTenants, index);
             epoch.Rank.ForkRevision = store.Revision;
         }
         Start(link, epoch);
@@ -109,7 +132,7 @@ sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicato
     /// <summary>Follows a source with other epochs from the current revision, without a copy.</summary>
     public StoreError Adopt(LinkState link, SourceInfo source)
     {
-        if (View.OwnsEpoch || Lineage.CommonRevision(View.Epochs, source.Epochs) < store.Revision)
+        if (View.OwnsEpoch || Lineage.FindDivergence(View.Epochs, Position, source.Epochs) is not null)
             return StoreError.LinkChanged;
         var progress = new LinkProgress(link.Progress)
         {
@@ -128,12 +151,19 @@ sealed class EpochRunner(MvccStore store, ReplicationTable table, LeaseReplicato
         return StoreError.None;
     }
 
+    Epoch StartingNow(Epoch epoch) =>
+        new(epoch)
+        {
+            StartRevision = store.Revision,
+            StartAuthVersion = auth.View.Version,
+            InitialRevision = store.Revision,
+        };
+
     Epoch Next(LinkState link, Epoch proposed) =>
-        new(proposed)
+        new(StartingNow(proposed))
         {
             Number = View.Latest?.Number + 1 ?? 0,
             Site = link.Link.Site,
-            StartRevision = store.Revision,
             StartRevisionTimeMs = link.Progress.RevisionTimeMs,
         };
 

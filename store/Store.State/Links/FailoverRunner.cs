@@ -35,6 +35,14 @@ sealed class FailoverRunner(
                 operations.Fence(tenants.AddPlaceholder(id), new() { State = TenantState.Deleting }, index);
     }
 
+    /// <summary>Fences the tenants that another cluster serves, although this cluster has lost their move.</summary>
+    public void FenceMoved(IEnumerable<uint> ids, LogIndex index)
+    {
+        foreach (var id in ids)
+            if (auth.View.Tenants.Find(id) is { IsFenced: false } tenant)
+                operations.Fence(tenant, new() { State = TenantState.Moved }, index);
+    }
+
     /// <summary>
     /// Fences a tenant whose restore or import had ended at the source, although only some of its changes were
     /// replicated. The leader's restore job then rolls it back.

@@ -1,3 +1,4 @@
+using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Raft;
@@ -37,6 +38,15 @@ sealed class FenceRunner(MvccStore store, AuthTable auth, ReplicationTable table
                 record.MoveKeys.Add(request.KeyHash);
             })
         );
+        return StoreError.None;
+    }
+
+    public StoreError Revoke(RevokeMoveKey revoke)
+    {
+        if (KeyspaceState.OfCluster(table.View).Writes is not StoreError.None and var error)
+            return error;
+        if (auth.View.Tenants.Find(revoke.Tenant) is { } tenant)
+            auth.SaveTenant(tenant.With(record => record.MoveKeys.Remove(revoke.KeyHash)));
         return StoreError.None;
     }
 

@@ -1,5 +1,5 @@
 using Store.Protocol.Replication;
-using Store.State.Mvcc;
+using Store.State.Views;
 
 namespace Store.State.Links;
 
@@ -8,41 +8,49 @@ public static class Lineage
 {
     public static bool AreRelated(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) => CommonCount(own, other) > 0;
 
-    /// <summary>
-    /// Returns the last revision that belongs to both histories, or <see cref="long.MaxValue"/> for the same epochs.
-    /// Unrelated histories share only the revision of an empty cluster.
-    /// </summary>
-    public static long CommonRevision(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other)
+    /// <summary>Returns the last position of a cluster's data that also belongs to another history.</summary>
+    public static HistoryPosition Shared(IReadOnlyList<Epoch> own, HistoryPosition position, IReadOnlyList<Epoch> other)
     {
         var common = CommonCount(own, other);
         if (common == 0)
-            return Revision.Initial.Value;
+            return HistoryPosition.Empty;
         return own.Skip(common)
             .Concat(other.Skip(common))
-            .Select(epoch => epoch.StartRevision)
-            .DefaultIfEmpty(long.MaxValue)
-            .Min();
+            .Aggregate(position, (shared, epoch) => shared.Min(HistoryPosition.StartOf(epoch)));
     }
 
-    /// <summary>Returns why data at a revision is not part of the primary's history, or <c>null</c> if it is.</summary>
-    public static Problem? FindDivergence(IReadOnlyList<Epoch> own, long revision, IReadOnlyList<Epoch> primary)
+    /// <summary>Returns the last position of a cluster's data that also belongs to another site's history.</summary>
+    public static HistoryPosition Shared(StateView view, SourceInfo site) =>
+        Shared(view.Replication.Epochs, HistoryPosition.Of(view), site.Epochs);
+
+    /// <summary>Returns why a cluster's data is not part of the primary's history, or <c>null</c> if it is.</summary>
+    public static Problem? FindDivergence(
+        IReadOnlyList<Epoch> own,
+        HistoryPosition position,
+        IReadOnlyList<Epoch> primary
+    )
     {
-        var common = CommonRevision(own, primary);
-        if (common >= revision)
+        var shared = Shared(own, position, primary);
+        if (shared.Includes(position))
             return null;
+        var lost =
+            shared.Revision < position.Revision
+                ? $"history after revision {shared.Revision}; save it with 'store standby lost-writes'"
+                : "last changes to users, roles or tenants; repeat them at that site";
         var site = primary[^1].Site;
         var problem = AreRelated(own, primary)
             ? Problems.Of(
                 ProblemReason.Diverged,
-                $"the last primary, site {site}, lacks this cluster's history after revision {common}; save it with"
-                    + " 'store standby lost-writes' before you discard it with 'store standby rejoin'"
+                $"the last primary, site {site}, lacks this cluster's {lost} before you replace this cluster's data"
+                    + " with 'store standby rejoin'"
             )
             : Problems.Of(
                 ProblemReason.OtherIdentity,
-                $"this cluster's data is unrelated to that of the other sites; save a snapshot of each, and"
+                "this cluster's data is unrelated to that of the other sites; save a snapshot of each, and"
                     + " then either rejoin or promote this cluster"
             );
-        problem.CommonRevision = common;
+        problem.CommonRevision = shared.Revision;
+        problem.HasAuthChanges = shared.AuthVersion < position.AuthVersion;
         return problem;
     }
 

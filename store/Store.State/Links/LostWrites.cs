@@ -16,7 +16,12 @@ public static class LostWrites
     public static IEnumerable<LostWritesResponse> Read(PinnedView view, long common)
     {
         var floor = view.View.HistoryFloors.Highest;
-        var empty = new LostWritesResponse { CommonRevision = common, IncompleteUntil = floor > common ? floor : 0 };
+        var empty = new LostWritesResponse
+        {
+            CommonRevision = common,
+            IncompleteUntil = floor > common ? floor : 0,
+            HasAuthChanges = view.View.Replication.Cluster?.Link.Divergence?.HasAuthChanges ?? false,
+        };
         var times = new RevisionTimeCache(view.RevisionTimes, view.View.HistoryFloors.Lowest, nowMs: 0);
         var page = empty.Clone();
         var bytes = 0;

@@ -63,6 +63,12 @@ public sealed class MovePlanner(StateView view, SourceInfo source, long quotaByt
                 ProblemReason.Failed,
                 "the source is this cluster's primary or standby; move the tenant to an independent cluster"
             );
+        if (source.MovedTenants.Contains(Lineage.IdentityOf(source).Tenant))
+            return Problems.Of(
+                ProblemReason.SourceNotReady,
+                "the tenant has already moved away from the source; move it from the cluster that serves it, or, if"
+                    + " that cluster is lost and cannot return, run 'store tenant unfence' at the source first"
+            );
         return LinkProtocol.Check(source)
             ?? CheckQuota(existing, existing is null or { State: Protocol.Tenants.TenantState.Moved });
     }

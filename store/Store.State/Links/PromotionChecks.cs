@@ -72,8 +72,8 @@ public static class PromotionChecks
         else if (survey.States.FirstOrDefault(site => IsAhead(site, view)) is { } ahead)
             yield return Problems.Of(
                 ProblemReason.OtherSiteAhead,
-                $"site {ahead.Site} has {ahead.Keys} keys at revision {ahead.Revision}, with writes that this cluster"
-                    + " lacks; promote that site instead"
+                $"site {ahead.Site} has {ahead.Keys} keys at revision {ahead.Revision}, with changes to keys, users or"
+                    + " tenants that this cluster lacks; promote that site instead"
             );
     }
 
@@ -88,10 +88,9 @@ public static class PromotionChecks
     {
         if (site is not { HasCompleteData: true, Epochs: [.., var epoch] })
             return false;
-        var own = view.Replication.Epochs;
-        var written = epoch.Rank is null ? epoch.StartRevision : site.Revision;
-        var common = Math.Min(view.Revision.Value, Lineage.CommonRevision(own, site.Epochs));
-        return own.Count == 0 || (written > common && site.Successor.Count == 0);
+        var written = epoch.Rank is null ? HistoryPosition.StartOf(epoch) : HistoryPosition.Of(site);
+        return view.Replication.Epochs.Count == 0
+            || (!Lineage.Shared(view, site).Includes(written) && site.Successor.Count == 0);
     }
 
     static IEnumerable<Problem> Warnings(LinkState link, Capacity capacity, long nowMs)

@@ -1,6 +1,7 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State.Keyspaces;
+using Store.State.Tenants;
 using Store.State.Views;
 
 namespace Store.State.Links;
@@ -33,11 +34,9 @@ public static class SiteExchange
             MinProtocol = LinkProtocol.Min,
             MaxProtocol = LinkProtocol.Max,
             Site = replication.Site,
-            AuthRevision =
-                link is { Link.Stage: LinkStage.Following, Progress.SourceEpoch: var pulled }
-                && pulled == replication.Epochs[^1].Id
-                    ? view.Auth.Revision
-                    : 0,
+            // A site keeps its own users until a copy replaces them.
+            AuthVersion = replication.IsCopying ? 0 : view.Auth.Version,
+            MovedTenants = { MovedTenants.IdsIn(view.Auth.Tenants) },
             OwnsEpoch = replication.OwnsEpoch,
             HasCompleteData = !replication.IsCopying || link!.IsInstalling,
             IsSwitchingOver = link is { Link.Intent: not LinkIntent.Follow },
@@ -56,19 +55,19 @@ public static class SiteExchange
     public static ReplicationCommand? Learn(StateView view, SourceInfo other, Func<Epoch> newEpoch)
     {
         var own = view.Replication;
-        if (LatestEpochs(own, other) is [.., var latest] epochs && Ranks.Outranks(latest, own.Latest))
-            return new() { Supersede = new() { Epochs = { epochs } } };
+        if (LearnPromotion(own, other) is { } supersede)
+            return supersede;
         var rollback = new DetectedRollback
         {
             Epoch = own.Latest?.Id ?? 0,
             Revision = other.Revision,
-            AuthRevision = other.AuthRevision,
+            AuthVersion = other.AuthVersion,
         };
         // A restore raises the revision without writes, so only a site with a ranked epoch is a witness.
         if (
             other.Epochs is [.., { Rank: not null }]
             && other.Epochs.Any(epoch => epoch.Id == rollback.Epoch)
-            && HasLost(own, view.Revision.Value, view.Auth.Revision, rollback)
+            && HasLost(own, HistoryPosition.Of(view), rollback)
         )
             return new() { Rollback = new DetectedRollback(rollback) { Next = newEpoch() } };
         long? needed = other.HasNeededRevision ? other.NeededRevision : null;
@@ -80,11 +79,17 @@ public static class SiteExchange
         return new() { Retain = slot };
     }
 
-    /// <summary>Returns whether a primary lacks a revision of its own epoch that another site has.</summary>
-    internal static bool HasLost(ReplicationView own, long revision, ulong authRevision, DetectedRollback other) =>
+    /// <summary>Returns the command that records a later promotion, if another site's epochs show one.</summary>
+    public static ReplicationCommand? LearnPromotion(ReplicationView own, SourceInfo other) =>
+        LatestEpochs(own, other) is [.., var latest] epochs && Ranks.Outranks(latest, own.Latest)
+            ? new() { Supersede = new() { Epochs = { epochs } } }
+            : null;
+
+    /// <summary>Returns whether a primary lacks a change of its own epoch that another site has.</summary>
+    internal static bool HasLost(ReplicationView own, HistoryPosition position, DetectedRollback other) =>
         own is { OwnsEpoch: true, Epochs: [.., var epoch] }
         && epoch.Id == other.Epoch
-        && (revision < other.Revision || authRevision < other.AuthRevision);
+        && !position.Includes(new(other.Revision, other.AuthVersion));
 
     /// <summary>
     /// Returns the epochs up to the latest promotion that a site knows of. Those of a repaired site count only if they

@@ -38,7 +38,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
             return Copy(primary, isStaged: !consent.InPlace);
         if (Link.Divergence is not null)
             return LinkAction.Wait;
-        if (Lineage.FindDivergence(Own.Epochs, revision, primary.Epochs) is { } divergence)
+        if (Lineage.FindDivergence(Own.Epochs, HistoryPosition.Of(view), primary.Epochs) is { } divergence)
             return new LinkPlan(LinkAction.Diverge, divergence);
         if (Own.Epochs[^1].Id != primary.Epochs[^1].Id)
             return LinkAction.Adopt;
@@ -73,7 +73,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         };
 
     Problem? CheckFence() =>
-        Own.Role == ClusterRole.Fenced && !survey.States.Any(site => site.IsSwitchingOver)
+        Own.Role == ClusterRole.Fenced && survey.RulesOutSwitchover
             ? NotReady($"this cluster is fenced for a switchover that no site is running; {Advice()}")
             : null;
 
@@ -84,11 +84,14 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
 
     string Advice()
     {
-        var candidates = survey
+        var sites = survey
             .States.Prepend(SiteExchange.Describe(view, nowMs: 0))
             .Where(site => site.HasCompleteData)
-            .Select(site => $"{site.Site} has {site.Keys} keys at revision {site.Revision}")
             .ToList();
+        var candidates = sites.ConvertAll(site =>
+            $"{site.Site} has {site.Keys} keys at revision {site.Revision}"
+            + (sites.Any(other => other.AuthVersion < site.AuthVersion) ? " and more changes to users or tenants" : "")
+        );
         return candidates.Count == 0
             ? "no site has data, so restore a backup, or start empty with 'store standby promote --force'"
             : $"run 'store standby promote --force' at the site whose data to keep ({string.Join(", ", candidates)})";

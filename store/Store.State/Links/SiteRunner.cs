@@ -53,7 +53,7 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
         if (
             View is { IsCopying: false, Epochs: [.., { Rank: not null }] }
             && link.Link.Divergence?.Reason != ProblemReason.HashMismatch
-            && Lineage.FindDivergence(View.Epochs, store.Revision, successor) is { } divergence
+            && Lineage.FindDivergence(View.Epochs, epochs.Position, successor) is { } divergence
         )
             link = link.Diverged(divergence);
         table.Interrupt(link.With(changed => changed.Consent = null));
@@ -62,30 +62,8 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
 
     public StoreError RollBack(DetectedRollback rollback)
     {
-        if (rollback.Next is { } next && SiteExchange.HasLost(View, store.Revision, auth.View.Revision, rollback))
+        if (rollback.Next is { } next && SiteExchange.HasLost(View, epochs.Position, rollback))
             epochs.Repair(next, EpochCause.Rollback);
-        return StoreError.None;
-    }
-
-    /// <summary>
-    /// Marks the revision at which a primary restarted. If its disks were reverted, a standby finds that it has
-    /// diverged, even after the history has been removed.
-    /// </summary>
-    public StoreError Restart(Epoch epoch)
-    {
-        if (View is { Role: ClusterRole.Primary, Cluster: not null, Latest: { } last })
-            table.Change(record =>
-                record.Epochs.Add(
-                    new Epoch(last)
-                    {
-                        Id = epoch.Id,
-                        PromotedTimeMs = epoch.PromotedTimeMs,
-                        Cause = EpochCause.Restart,
-                        StartRevision = store.Revision,
-                        InitialRevision = store.Revision,
-                    }
-                )
-            );
         return StoreError.None;
     }
 

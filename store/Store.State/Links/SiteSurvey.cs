@@ -1,6 +1,7 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State.Keyspaces;
+using Store.State.Views;
 
 namespace Store.State.Links;
 
@@ -23,6 +24,9 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
                     + " primary whose other sites are retired"
             );
 
+    /// <summary>Whether every site has responded that it is not switching over.</summary>
+    public bool RulesOutSwitchover => Failure is null && !States.Any(site => site.IsSwitchingOver);
+
     /// <summary>Returns the state of the site that owns the latest epoch, if it has responded.</summary>
     /// <remarks>The ranks of a repaired cluster are irrelevant here, because they may be those of other data.</remarks>
     public SourceInfo? PrimaryFor(ReplicationView own)
@@ -34,19 +38,24 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
     }
 
     /// <summary>Returns whether every site that could be promoted has a change of the primary's tenants.</summary>
-    public bool AllHave(ulong epoch, ulong authRevision) =>
+    public bool AllHave(ulong epoch, ulong authVersion) =>
         Failure is null
         && States
             .Where(site => site is { HasCompleteData: true } and ({ HasNeededRevision: true } or { OwnsEpoch: true }))
-            .All(site => site.Epochs[^1].Id == epoch && site.AuthRevision >= authRevision);
+            .All(site => site.Epochs[^1].Id == epoch && site.AuthVersion >= authVersion);
 
     /// <summary>Returns the promotion of a cluster above all revisions that the sites have reported.</summary>
     /// <param name="epoch">The ID and the start time of the new epoch.</param>
-    public Fork ForkFor(ReplicationView own, Epoch epoch) =>
+    public Fork ForkFor(StateView view, Epoch epoch) =>
         new()
         {
             Epoch = epoch,
             KnownRevision = States.Select(site => site.Revision).DefaultIfEmpty().Max(),
-            AfterEpoch = own.Latest?.Id ?? 0,
+            AfterEpoch = view.Replication.Latest?.Id ?? 0,
+            MovedTenants = { States.Where(site => HasLaterTenants(site, view)).SelectMany(site => site.MovedTenants) },
         };
+
+    static bool HasLaterTenants(SourceInfo site, StateView view) =>
+        Lineage.AreRelated(view.Replication.Epochs, site.Epochs)
+        && site.AuthVersion > Lineage.Shared(view, site).AuthVersion;
 }

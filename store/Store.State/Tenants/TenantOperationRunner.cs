@@ -52,6 +52,8 @@ sealed class TenantOperationRunner(
     /// <summary>Starts an operation without any check, and returns the fenced tenant.</summary>
     public Tenant Fence(Tenant tenant, BeginTenantOperation begin, LogIndex index)
     {
+        if (begin.State == TenantState.Deleting && MovedTenants.IsServedElsewhere(tenant))
+            auth.SaveCatalog(MovedTenants.WithDeleted(auth.View.Tenants.Catalog, tenant));
         var operation = new TenantOperation
         {
             State = begin.State,

@@ -215,16 +215,20 @@ static class ClientApi
             options.ReplicationCredentials,
             options.Sites
         );
-        var role = options.Sites is { } sites
-            ? new MemberRole(new SiteStartup(target, sources, sites, logger).RunAsync(stopping), sites.Urls)
-            : MemberRole.WithoutSites;
+        var role = new MemberRole(
+            new SiteStartup(node, target, sources, logger).RunAsync(stopping),
+            options.Sites?.Urls
+        );
         LinkMetrics.Observe(node, role, target);
         _ = new LinkRunner(node, target, sources, logger).RunAsync(stopping);
         var links = new LinkService(identity, node, target, sources, role);
         RpcMethod[] methods =
         [
             .. ReplicationMethods.Methods(links, new SiteService(links, node, target, sources, role, flow)),
-            .. ReplicationMethods.Methods(new SourceService(identity, node, flow, target, sources)),
+            .. ReplicationMethods.Methods(
+                new SourceService(identity, node, flow, target, sources),
+                new LinkAuthentication(node, sources)
+            ),
         ];
         return (role, methods);
     }

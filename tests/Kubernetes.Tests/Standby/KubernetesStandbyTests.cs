@@ -57,6 +57,12 @@ public sealed class KubernetesStandbyTests
         await pair.PatchAsync(West, $"replication: {{rejoin: {{revision: {revision}}}}}");
         await pair.UntilSettledAsync(West, "Standby", 2);
         Assert.Equal(["kept"], await ListKeysAsync(West));
+
+        await pair.PatchAsync(East, "replication: null");
+        await pair.UntilAsync(East, "the detachment", status =>
+            !status.GetProperty("replication").TryGetProperty("stage", out _) && StoreClusterFixture.Ready(status)
+        );
+        await PutAsync(East, "alone");
     }
 
     static async Task SuspendAsync(StandbyPair pair, string site)

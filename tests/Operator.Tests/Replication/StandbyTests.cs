@@ -39,6 +39,8 @@ public sealed class StandbyTests
         Assert.Contains(plan.Blocked, blocked => blocked.Reason == ReplicationReasons.SitesRequired);
         site.State = Site.Primary(1);
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
+        site.State = Site.Primary(1) with { Role = StoreRole.Waiting };
+        Assert.IsType<RemoveLink>(site.Reconcile().Step);
     }
 
     [Theory]

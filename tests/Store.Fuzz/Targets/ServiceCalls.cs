@@ -18,7 +18,8 @@ sealed class ServiceCalls : Parser
     const int CallsPerReset = 200;
 
     /// <summary>
-    /// The methods that are slow by design or would legitimately cause the member to reject all later calls.
+    /// The methods that are slow by design, connect to other hosts, or would legitimately cause the member to reject
+    /// all later calls.
     /// </summary>
     static readonly string[] Excluded =
     [
@@ -28,6 +29,7 @@ sealed class ServiceCalls : Parser
         "Downgrade",
         "Alarm",
         "Defragment",
+        "Follow",
     ];
 
     /// <summary>The methods that wait for other clients. Calls to them are canceled after a few milliseconds.</summary>
@@ -47,6 +49,7 @@ sealed class ServiceCalls : Parser
             .Services.Append(Protocol.GrpcHealth.Health.Descriptor)
             .Append(Protocol.History.HistoryService.Descriptor)
             .Append(Protocol.Tenants.TenantService.Descriptor)
+            .Append(Protocol.Replication.ReplicationService.Descriptor)
             .SelectMany(service => service.Methods)
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);

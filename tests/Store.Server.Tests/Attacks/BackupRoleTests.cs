@@ -86,6 +86,8 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.replication.ReplicationSource/Digest", new Links.DigestRequest(), false),
         ("storecluster.replication.ReplicationSource/Fence", new Links.FenceRequest(), false),
         ("storecluster.replication.ReplicationSource/Unfence", new Links.UnfenceRequest(), false),
+        ("storecluster.replication.ReplicationSource/Revoke", new Links.RevokeRequest(), false),
+        ("storecluster.replication.ReplicationSource/Epochs", new Links.EpochsRequest(), false),
         ("etcdserverpb.KV/Range", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/RangeStream", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/Put", new PutRequest { Key = Text("a") }, false),

@@ -36,6 +36,50 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    public async Task A_former_primary_steps_down_although_it_has_missed_a_rotation_of_the_key()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        a.Kill();
+        await b.RunAsync("promote --force --yes");
+        await File.WriteAllTextAsync(KeyFileOf(b), new string('k', 32), Token);
+
+        await a.StartAsync();
+
+        await a.UntilProblemAsync(ProblemReason.AccessDenied);
+        Assert.Contains("primary is site b", await RejectedAsync(StatusCode.Unavailable, () => a.Root.PutAsync("key")));
+    }
+
+    [Fact]
+    public async Task The_key_of_a_canceled_move_is_revoked()
+    {
+        await using var clusters = await StartAsync(tls: false);
+        var shop = await clusters.A.CreateTenantAsync("shop");
+        await clusters.FollowAsync(await shop.PutAsync("key"), "shop");
+        var files = Directory.GetFiles(
+            clusters.B.Members[0].DataDirectory,
+            "replication.key",
+            SearchOption.AllDirectories
+        );
+        var headers = new Metadata
+        {
+            { "replication-key", await File.ReadAllTextAsync(files.Single(), Token) },
+            { "replication-tenant", "1" },
+        };
+        var source = new ReplicationSourceClient(clusters.A.Members[0].Channel);
+        await DescribeAsync();
+
+        await clusters.LinksOfB.CancelAsync(new() { Tenant = "shop", Remove = true }, Options);
+
+        await Wait.UntilAsync(async () =>
+            await Record.ExceptionAsync(DescribeAsync) is RpcException { StatusCode: StatusCode.PermissionDenied }
+        );
+
+        async Task DescribeAsync() =>
+            await source.DescribeAsync(new() { Tenant = "shop" }, Options.WithHeaders(headers));
+    }
+
+    [Fact]
     public async Task Enabling_authentication_reaches_a_standby_that_already_has_the_users()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -117,6 +161,8 @@ public sealed class LinkIdentityTests
                         call
                     ),
                 async call => await source.UnfenceAsync(new() { Tenant = id, Attempt = new() }, call),
+                async call => await source.EpochsAsync(new(), call),
+                async _ => await source.RevokeAsync(new(), As(id)),
             ];
             Assert.Equal(Descriptor.Methods.Count, calls.Length);
             foreach (var call in calls)

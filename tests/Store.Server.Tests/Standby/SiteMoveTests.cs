@@ -36,6 +36,37 @@ public sealed class SiteMoveTests
         await RejectedAsync(StatusCode.Unavailable, () => b.As("shop").PutAsync("key"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_source_that_is_restored_to_before_a_move_does_not_serve_the_tenant(bool isDeleted)
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        await using var target = await TenantCluster.StartAsync(1, tls: true, Token);
+        var (a, b) = sites;
+        var revision = await (await a.CreateTenantAsync("shop")).PutAsync("key");
+        var snapshot = await a.SaveSnapshotAsync();
+        var links = new ReplicationServiceClient(target.Root.Invoker);
+        await links.FollowAsync(
+            new() { Tenant = "shop", Source = ReplicationCalls.SourceOf(a.Cluster, a.Root.Flags, "shop") },
+            Options
+        );
+        await links.SwitchOverAsync("shop", Token);
+        if (isDeleted)
+        {
+            await a.Root.Tenants.DeleteAsync(new() { Name = "shop", WithData = true }, Options);
+            await Wait.UntilAsync(async () => (await b.Root.Tenants.ListAsync(new(), Options)).Tenants.Count == 0);
+        }
+
+        await a.RestoreAsync(snapshot);
+
+        await a.UntilRoleAsync(ClusterRole.Primary);
+        await RejectedAsync(StatusCode.Unavailable, () => a.As("shop").PutAsync("key"));
+        Assert.Contains($"restore after revision {revision},", await a.RunAsync("status"));
+        await b.UntilProblemAsync(ProblemReason.Diverged);
+        Assert.Contains("changes to users, roles or tenants", (await b.TryAsync("lost-writes")).Error);
+    }
+
     [Fact]
     public async Task A_copy_whose_completion_was_lost_in_a_failover_can_be_served()
     {
@@ -49,6 +80,11 @@ public sealed class SiteMoveTests
         await a.Links.SwitchOverAsync("shop", Token);
         await b.RunAsync("promote --force --yes");
 
+        var again = new FollowRequest { Tenant = "shop", Source = source.AsSource("shop") };
+        Assert.Contains(
+            "'store tenant unfence' at the source",
+            await RejectedAsync(StatusCode.FailedPrecondition, async () => await b.Links.FollowAsync(again, Options))
+        );
         Assert.Contains("'store tenant unfence'", (await RunAsync("move shop --promote")).Error);
         Assert.Equal(
             1,

@@ -76,7 +76,7 @@ public sealed class SiteRepairTests
         a.Erase();
         await a.StartAsync();
         await a.UntilProblemAsync(ProblemReason.SourceUnreachable);
-        await a.RunAsync("promote --force --yes");
+        Assert.Contains("starts it empty", (await a.TryAsync("promote --force --yes")).Succeeded().Error);
         await a.Root.PutAsync("unrelated");
 
         sites.Heal();

@@ -85,13 +85,23 @@ public sealed class StandbyCommandTests
         Assert.Matches(@"pin: .?\*\*\*", Parse(json.Output)[^1].Value);
         Assert.Contains("--reveal", json.Error, StringComparison.Ordinal);
         Assert.Equal(Secret, Parse(await a.RunAsync("lost-writes -o json --reveal"))[^1].Value);
-        Assert.Matches("without --sites", await b.FailAsync("detach"));
-        b.Kill();
-        b.Member.Environment.Clear();
-        await b.StartAsync();
-        await b.UntilRoleAsync(ClusterRole.Primary);
-        Assert.Matches("no longer has sites", await b.RunAsync("detach"));
-        Assert.Matches("Site: +none", await b.RunAsync("status"));
+    }
+
+    [Fact]
+    public async Task A_primary_that_has_lost_its_flags_serves_only_after_it_is_detached()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        a.Kill();
+        a.Member.Environment.Clear();
+        await a.StartAsync();
+
+        await a.UntilProblemAsync(ProblemReason.Failed);
+        Assert.Equal("""503 {"role":"waiting","serving":false}""", await a.ProbeAsync());
+        Assert.Matches("promote a standby before", await b.FailAsync("detach --yes"));
+        Assert.Matches("no longer has sites", await a.RunAsync("detach --yes"));
+        await a.Root.PutAsync("key");
+        Assert.Matches("Site: +none", await a.RunAsync("status"));
     }
 
     [Fact]

@@ -98,7 +98,7 @@ sealed class StandbyAdministrator(ClusterPair pair) : IAdministrator
         new()
         {
             FailOver = new SiteSurvey([]).ForkFor(
-                ViewOf(cluster).Replication,
+                ViewOf(cluster),
                 new() { Id = pair.NewId(), PromotedTimeMs = pair.Schedule.Now / 1000 }
             ),
         };

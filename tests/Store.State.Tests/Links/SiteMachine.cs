@@ -88,7 +88,7 @@ sealed class SiteMachine
             isFirstSite: false
         );
 
-    public StoreError FailOver() => Run(new() { FailOver = new SiteSurvey([]).ForkFor(Own, NewEpoch()) });
+    public StoreError FailOver() => Run(new() { FailOver = new SiteSurvey([]).ForkFor(Machine.View, NewEpoch()) });
 
     public void Recover() => Machine.Run(new() { Recovery = NewEpoch() });
 

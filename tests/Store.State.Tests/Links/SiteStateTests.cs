@@ -35,6 +35,48 @@ public sealed class SiteStateTests
     }
 
     [Fact]
+    public void A_former_primary_with_only_a_later_role_has_diverged()
+    {
+        b.FailOver();
+        a.Machine.Run(new() { RoleAdd = new() { Name = "late" } });
+
+        a.Contact(b);
+
+        Assert.True(
+            a.Link.Link.Divergence is { Reason: ProblemReason.Diverged, HasAuthChanges: true, CommonRevision: 2 }
+        );
+    }
+
+    [Fact]
+    public void A_standby_with_only_a_later_role_is_the_one_to_promote()
+    {
+        a.Machine.Run(new() { RoleAdd = new() { Name = "late" } });
+        var c = a.AddStandby("c");
+
+        var obstacles = PromotionChecks.CheckFailover(
+            b.Machine.View,
+            new([new("c", c.State, Problem: null)]),
+            b.Capacity
+        );
+
+        Assert.Equal(ProblemReason.OtherSiteAhead, Assert.Single(obstacles).Reason);
+        Assert.Contains("c has 1 keys at revision 2 and more changes to users", b.Contact(c).Problem?.Message);
+    }
+
+    [Fact]
+    public void The_users_that_a_site_keeps_during_its_copy_do_not_suggest_a_rollback()
+    {
+        var machine = new Machine();
+        machine.Run(new() { RoleAdd = new() { Name = "own" } });
+        var c = new SiteMachine("c", machine);
+        c.Step(a.CopySteps(isStaged: false)[0]);
+
+        c.Contact(a);
+
+        Assert.Equal(ClusterRole.Primary, a.Own.Role);
+    }
+
+    [Fact]
     public void History_is_retained_before_the_first_copy_begins()
     {
         new SiteMachine("c").Contact(a);
