@@ -12,9 +12,9 @@ public sealed record StandbyStatus
         Waiting = "Waiting";
 
     [Doc(
-        "Primary, Standby, Fenced or Waiting. A standby serves only serializable reads and watches. A fenced"
-            + " cluster has"
-            + " stepped down or diverged, and a waiting one has not heard from the other sites. Neither serves keys."
+        "Primary, Standby, Fenced or Waiting. A standby serves only serializable reads and watches. A fenced cluster"
+            + " has stepped down or diverged, and a waiting one has not heard from the other sites. Neither serves"
+            + " keys."
     )]
     public required string Role { get; init; }
 

@@ -98,8 +98,7 @@ static class ReplicationReadyCondition
         state.Link?.RejoinsInPlace is not null
             ? $"copying the primary to replace the diverged data{ProblemSuffix(state)}"
             : $"{state.Link?.Problem?.Message} (see {Guide}). To replace this cluster's data with a copy of the"
-                + " primary,"
-                + $" set spec.replication.rejoin.revision to {state.Revision}";
+                + $" primary, set spec.replication.rejoin.revision to {state.Revision}";
 
     static string DescribeFence(ReplicationState state) =>
         $"another site is taking over, and this cluster does not follow it yet{ProblemSuffix(state)}. If that site is"

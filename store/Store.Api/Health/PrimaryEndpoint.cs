@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Store.Node.Loop;
+using Store.Protocol.Replication;
 using Store.Rpc.Http;
 using Store.Rpc.Pipeline;
 using Store.State;
@@ -15,14 +16,14 @@ public static class PrimaryEndpoint
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
-        var role = member.In(node.View).ToString().ToLowerInvariant();
+        var role = member.In(node.View);
         var isServing =
-            role == "primary" && node.ExpectsLeader && !node.IsLearner && node.StateError == StoreError.None;
+            role == ClusterRole.Primary && node.ExpectsLeader && !node.IsLearner && node.StateError == StoreError.None;
         await PlainResponse.WriteAsync(
             http,
             isServing ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,
             PlainResponse.Json,
-            $$"""{"role":"{{role}}","serving":{{(isServing ? "true" : "false")}}}"""
+            $$"""{"role":"{{role.ToString().ToLowerInvariant()}}","serving":{{(isServing ? "true" : "false")}}}"""
         );
     }
 }

@@ -39,9 +39,8 @@ sealed class TenantMoveCommand(TenantInvocation run)
             && !HasArrived(await run.FindAsync())
         )
             throw new ConfigurationException(
-                $"the move of tenant {Name} is not running at this site; start it again at the primary with"
-                    + " --from, or if"
-                    + " the source no longer has the tenant, serve this copy with 'store tenant unfence'"
+                $"the move of tenant {Name} is not running at this site; start it again at the primary with --from, or"
+                    + " if the source no longer has the tenant, serve this copy with 'store tenant unfence'"
             );
         if (run.Has(MoveOptions.Cancel))
             return await CancelAsync(status);

@@ -8,9 +8,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Replication.Service;
 
-/// <summary>
-/// Exports the role and the links.  The <c>tenant</c> label is empty for a standby.
-/// </summary>
+/// <summary>Exports the role and the links. The <c>tenant</c> label is empty for a standby.</summary>
 public static class LinkMetrics
 {
     public static void Observe(INode node, MemberRole role, IChangeTarget target)

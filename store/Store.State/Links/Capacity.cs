@@ -15,16 +15,14 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
     /// <summary>
     /// Returns why a cluster with this much data could not accept writes, or <c>null</c> if it could.
     /// </summary>
-    internal Problem? CheckData(StateView view, long bytes, long memoryBytes)
-    {
-        return memoryBytes < view.SharedMemory.Total
+    internal Problem? CheckData(StateView view, long bytes, long memoryBytes) =>
+        memoryBytes < view.SharedMemory.Total
             ? CheckQuota(bytes)
             : Problems.Of(
                 ProblemReason.InsufficientMemory,
                 $"the keys need {Problems.MiB(memoryBytes)} of memory, but this cluster has only"
                     + $" {Problems.MiB(view.SharedMemory.Total)} for them; raise its memory limit"
             );
-    }
 
     /// <summary>Returns why a copy of the source does not fit, or <c>null</c> if it does.</summary>
     public Problem? CheckCopy(StateView view, SourceInfo source, bool isStaged)

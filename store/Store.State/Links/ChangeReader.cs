@@ -109,9 +109,7 @@ public sealed class ChangeReader
             batch.HistoryFloors.Add(View.HistoryFloors.ToMessage());
         }
         response.RevisionTimeMs = pinned.RevisionTimes.TimeOf(new(batch.Revision), nowMs) ?? nowMs;
-        response.StalenessMs =
-            (isCurrent ? 0 : Math.Max(0, nowMs - response.RevisionTimeMs))
-            + (View.Replication.Cluster?.LagMs(nowMs) ?? 0);
+        response.StalenessMs = isCurrent ? 0 : Math.Max(0, nowMs - response.RevisionTimeMs);
         return StoreError.None;
     }
 

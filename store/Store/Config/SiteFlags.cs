@@ -15,9 +15,8 @@ static class SiteFlags
         Text(
             "sites",
             "",
-            "Client URLs of the primary and of its standbys, as NAME=URL pairs. Use the same value at every"
-                + " site. If all"
-                + " sites are empty, the first becomes the primary. (StoreCluster only)"
+            "Client URLs of the primary and of its standbys, as NAME=URL pairs. Use the same value at every site. If"
+                + " all sites are empty, the first becomes the primary. (StoreCluster only)"
         ),
         Text("site", "", "Name of this cluster in --sites. (StoreCluster only)"),
         Text(
