@@ -33,7 +33,7 @@ public interface IChangeSource : IDisposable
     /// <summary>Gives up the key of a move, if the source uses keys.</summary>
     Task RevokeAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Returns the epochs of a site that rejects the key, or <c>null</c> if they cannot be read.</summary>
+    /// <summary>Returns the epochs of a site that rejects the caller, or <c>null</c> if they cannot be read.</summary>
     /// <param name="origin">The ID of the caller's first epoch.</param>
     Task<SourceInfo?> TryReadEpochsAsync(ulong origin, CancellationToken cancellationToken) =>
         Task.FromResult<SourceInfo?>(null);

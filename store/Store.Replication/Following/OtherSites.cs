@@ -77,9 +77,9 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
     {
         if (contact.State is { } state)
             return SiteExchange.Learn(target.View, state, target.NewEpoch);
-        // The key may have been rotated while this site was down, which must not hide a promotion.
+        // This site may have been retired or its key replaced while it was down, which must not hide a promotion.
         return
-            contact.Problem!.Reason == ProblemReason.AccessDenied
+            contact.Problem!.Reason != ProblemReason.SourceUnreachable
             && target.View.Replication.Epochs is [var origin, ..]
             && await sources[contact.Site].TryReadEpochsAsync(origin.Id, canceled) is { } epochs
             ? SiteExchange.LearnPromotion(target.View.Replication, epochs)

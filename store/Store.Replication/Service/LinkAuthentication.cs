@@ -27,7 +27,7 @@ public sealed class LinkAuthentication(INode node, SourceFactory sources)
     /// <summary>Accepts a caller that knows the random ID of this site's first epoch.</summary>
     public ValueTask<StoreError> CheckOriginAsync(RpcCall call) =>
         new(
-            node.View.Replication is { Cluster: not null, Epochs: [{ Id: not 0 } origin, ..] }
+            node.View.Replication is { Latest: not null, Epochs: [{ Id: not 0 } origin, ..] }
             && HeaderOf(call, ReplicationKeys.OriginHeader) == $"{origin.Id}"
                 ? StoreError.None
                 : StoreError.PermissionDenied

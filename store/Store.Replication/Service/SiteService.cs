@@ -73,7 +73,13 @@ public sealed class SiteService(
         if (own.OwnsEpoch)
             return Rejected("this cluster is the primary, so its data is not replaced");
         if (survey.PrimaryFor(own) is not { Role: ClusterRole.Primary } primary)
-            return Rejected($"there is no primary to copy: {survey.Failure?.Message ?? "see 'store standby status'"}");
+            return Rejected(
+                "there is no primary to copy: "
+                    + (
+                        survey.Failure?.Message
+                        ?? "compare the status of all sites, and promote the one whose data to keep"
+                    )
+            );
         var exchange =
             $"this cluster's {view.KeyCount} keys at revision {view.Revision} with the {primary.Keys} keys of"
             + $" site {primary.Site}";

@@ -41,7 +41,7 @@ public sealed class SourceService(
                     $"the caller is not one of the other sites of {sources.Sites!.Name}; give every site the same"
                         + " --sites and its own --site"
                 );
-            if (SiteExchange.Learn(node.View, caller, target.NewEpoch) is { } learned)
+            if (SiteExchange.LearnFromCaller(node.View, caller, target.NewEpoch) is { } learned)
                 (await target.ProposeAsync(learned, call.Aborted)).ThrowIfFailed();
         }
         return Describe(request);

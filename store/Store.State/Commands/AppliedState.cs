@@ -60,7 +60,7 @@ sealed class AppliedState
         ReplicatedLeases = leases;
         var failover = new FailoverRunner(Store, Auth, Tenants, TenantOperations, skipper);
         Epochs = new EpochRunner(Store, Auth, Links, leases, failover);
-        Sites = new SiteRunner(Store, Auth, Links, Epochs);
+        Sites = new SiteRunner(Store, Auth, Links, Epochs, failover);
         Copies = new CopyRunner(engine, batch, Cluster, Links, Epochs);
         var batches = new LinkBatchRunner(Store, Cluster, Links, standby, receiver, slicedRevision, Slices, Copies);
         Fences = new FenceRunner(Store, Auth, Links, leases);

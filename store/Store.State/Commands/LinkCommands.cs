@@ -67,6 +67,8 @@ static class LinkCommands
             Kind.Retain => state.Sites.Retain(link.Retain),
             Kind.Authorize => state.Fences.Authorize(link.Authorize),
             Kind.Revoke => state.Fences.Revoke(link.Revoke),
+            Kind.MarkListed => state.Sites.MarkListed(),
+            Kind.FenceMoved => state.Sites.FenceMoved(link.FenceMoved.Ids, index),
             _ => StoreError.UnknownMethod,
         };
         return new(error, new FenceResponse { Header = state.Header() })

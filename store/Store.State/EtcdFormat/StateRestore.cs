@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
-using Store.State.Auth;
 using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Mvcc;
@@ -263,7 +262,7 @@ public sealed class StateRestore
             Number = earlier.LastOrDefault()?.Number ?? 0,
             Cause = options.IsSalvaged ? EpochCause.Salvage : EpochCause.Restore,
             StartRevision = options.IsSalvaged || tenants.Rollbacks > 0 ? Revision.Initial.Value : snapshot,
-            StartAuthVersion = (options.IsSalvaged ? AuthView.Initial : tenants.Auth).Version,
+            StartAuthVersion = tenants.Auth.Version,
             InitialRevision = revision,
         };
         var record = new ReplicationRecord { Epochs = { earlier, restored } };

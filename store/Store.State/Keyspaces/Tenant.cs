@@ -53,6 +53,9 @@ public sealed class Tenant(TenantRecord record)
     /// <summary>Whether an operation such as a restore or a move is running, during which it is not served.</summary>
     public bool IsFenced => State != TenantState.Active;
 
+    /// <summary>Whether another cluster may be serving the tenant, because of a move in either direction.</summary>
+    public bool IsServedElsewhere => State is TenantState.Moved or TenantState.Receiving;
+
     /// <summary>Whether the tenant's users are locked out. Its data stays consistent and available to root.</summary>
     public bool IsSuspended => record.Suspended || record.SuspendedByOwner;
 

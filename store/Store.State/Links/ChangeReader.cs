@@ -26,8 +26,8 @@ public sealed class ChangeReader
     Keyspace Keyspace => tenant?.Keyspace ?? Keyspace.Whole;
 
     /// <summary>
-    /// Describes the cluster or a tenant. The view may be incomplete. Can return <c>NoLeader</c>, and for a tenant also
-    /// <c>NotPrimary</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.
+    /// Describes the cluster or a tenant. The view may be incomplete. Can return <c>LinkNotFound</c> for a
+    /// cluster, and for a tenant <c>NoLeader</c>, <c>NotPrimary</c>, <c>TenantNotFound</c> or <c>TenantBusy</c>.
     /// </summary>
     public static StoreError Describe(PinnedView pinned, DescribeRequest request, long nowMs, out SourceInfo info)
     {
@@ -37,7 +37,7 @@ public sealed class ChangeReader
         {
             if (ChecksumOf(pinned, request.ChecksumRevision) is { } checksum)
                 info.Checksum = checksum;
-            return view.Replication.Cluster is null ? StoreError.NoLeader : StoreError.None;
+            return view.Replication.Cluster is null ? StoreError.LinkNotFound : StoreError.None;
         }
         // A standby may lack the tenant's last writes before its fence.
         if (!view.Replication.OwnsEpoch)
@@ -46,6 +46,7 @@ public sealed class ChangeReader
             return StoreError.TenantNotFound;
         info.Bytes = view.UsageOf(tenant.Id).Bytes;
         info.Tenant = AuthStates.Of(view.Auth, tenant);
+        info.IsTenantMoved = tenant.State == TenantState.Moved;
         return info.Epochs is not [.., { Id: not 0 }] ? StoreError.NoLeader
             : tenant.State is not (TenantState.Active or TenantState.Moved) ? StoreError.TenantBusy
             : StoreError.None;

@@ -46,7 +46,8 @@ sealed class EpochRunner(
         // Attempts are numbered by log indexes, which are now reused.
         if (View.Cluster is { } link)
             table.Interrupt(
-                link.WithoutSwitchover("this cluster was recovered").With(changed => changed.Id = epoch.Id)
+                link.WithoutSwitchover("this cluster was recovered")
+                    .With(changed => (changed.Id, changed.IsListed) = (epoch.Id, false))
             );
         if (View is not { Epochs: [.., { Id: not 0 } last], Cluster: null or { Link.Stage: LinkStage.Monitoring } })
             return;

@@ -63,7 +63,7 @@ public sealed class MovePlanner(StateView view, SourceInfo source, long quotaByt
                 ProblemReason.Failed,
                 "the source is this cluster's primary or standby; move the tenant to an independent cluster"
             );
-        if (source.MovedTenants.Contains(Lineage.IdentityOf(source).Tenant))
+        if (source.IsTenantMoved)
             return Problems.Of(
                 ProblemReason.SourceNotReady,
                 "the tenant has already moved away from the source; move it from the cluster that serves it, or, if"

@@ -43,7 +43,7 @@ public static class PromotionChecks
     {
         var own = view.Replication;
         if (survey.PrimaryFor(own) is not { } primary)
-            return survey.Failure ?? Problems.Of(ProblemReason.SourceNotReady, "no site is the primary");
+            return survey.Failure ?? Problems.Of(ProblemReason.SourceNotReady, "no other site is the primary");
         if ((LinkProtocol.Check(primary) ?? Obstacles(view, capacity).FirstOrDefault()) is { } problem)
             return problem;
         if (own is not { Role: ClusterRole.Standby, Cluster.Link: { Copy: null, Consent: null } link })

@@ -1,7 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State.Keyspaces;
-using Store.State.Tenants;
 using Store.State.Views;
 
 namespace Store.State.Links;
@@ -36,7 +35,7 @@ public static class SiteExchange
             Site = replication.Site,
             // A site keeps its own users until a copy replaces them.
             AuthVersion = replication.IsCopying ? 0 : view.Auth.Version,
-            MovedTenants = { MovedTenants.IdsIn(view.Auth.Tenants) },
+            MovedTenants = { MovedTenants.IdsIn(view) },
             OwnsEpoch = replication.OwnsEpoch,
             HasCompleteData = !replication.IsCopying || link!.IsInstalling,
             IsSwitchingOver = link is { Link.Intent: not LinkIntent.Follow },
@@ -55,6 +54,8 @@ public static class SiteExchange
     public static ReplicationCommand? Learn(StateView view, SourceInfo other, Func<Epoch> newEpoch)
     {
         var own = view.Replication;
+        if (own.Cluster is null)
+            return null;
         if (LearnPromotion(own, other) is { } supersede)
             return supersede;
         var rollback = new DetectedRollback
@@ -70,14 +71,19 @@ public static class SiteExchange
             && HasLost(own, HistoryPosition.Of(view), rollback)
         )
             return new() { Rollback = new DetectedRollback(rollback) { Next = newEpoch() } };
-        long? needed = other.HasNeededRevision ? other.NeededRevision : null;
-        if (!own.OwnsEpoch || needed == own.Record.Slots.FirstOrDefault(each => each.Site == other.Site)?.Revision)
-            return null;
-        var slot = new Slot { Site = other.Site };
-        if (needed is { } revision)
-            slot.Revision = revision;
-        return new() { Retain = slot };
+        if (own.Role == ClusterRole.Primary && MovedTenants.LostBy(view, other) is [_, ..] moved)
+            return new() { FenceMoved = new() { Ids = { moved } } };
+        return own.OwnsEpoch ? UpdateSlot(own, other) : null;
     }
+
+    /// <summary>Like <see cref="Learn"/>, for a site that has called this cluster.</summary>
+    public static ReplicationCommand? LearnFromCaller(StateView view, SourceInfo caller, Func<Epoch> newEpoch) =>
+        Learn(view, caller, newEpoch)
+        ?? (
+            view.Replication is { Role: ClusterRole.Waiting, Cluster.Link.IsListed: false }
+                ? new() { MarkListed = true }
+                : null
+        );
 
     /// <summary>Returns the command that records a later promotion, if another site's epochs show one.</summary>
     public static ReplicationCommand? LearnPromotion(ReplicationView own, SourceInfo other) =>
@@ -102,6 +108,17 @@ public static class SiteExchange
         if (other.Epochs is [.., { Rank: null }] && !Lineage.AreRelated(own.Epochs, other.Epochs))
             return [];
         return [.. other.Epochs.Reverse().SkipWhile(epoch => epoch.Rank is null).Reverse()];
+    }
+
+    static ReplicationCommand? UpdateSlot(ReplicationView own, SourceInfo other)
+    {
+        long? needed = other.HasNeededRevision ? other.NeededRevision : null;
+        if (needed == own.Record.Slots.FirstOrDefault(each => each.Site == other.Site)?.Revision)
+            return null;
+        var slot = new Slot { Site = other.Site };
+        if (needed is { } revision)
+            slot.Revision = revision;
+        return new() { Retain = slot };
     }
 
     /// <summary>Before a copy begins, its revision is not known, so all history is needed.</summary>

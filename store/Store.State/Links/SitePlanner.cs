@@ -24,9 +24,15 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
             return failure;
         if (survey.States.FirstOrDefault(site => site.IsSwitchingOver || site.ReachesPrimary) is { } busy)
             return NotReady($"site {busy.Site} is still following a primary or switching over");
-        if (CanEndWait(isFirstSite))
-            return LinkAction.EndWait;
-        return NotReady($"no site is the primary; {Advice()}");
+        if (!CanEndWait(isFirstSite))
+            return NotReady($"no site is the primary; {Advice()}");
+        // A test restore that was started with a site's flags must not take over when that site restarts.
+        return Link.IsListed
+            ? LinkAction.EndWait
+            : NotReady(
+                "no other site has reached this cluster; check its URLs in their --sites, or, if it is a test restore,"
+                    + " restore it again and start it without --sites"
+            );
     }
 
     LinkPlan PlanStandby(SourceInfo primary, uint? checksum)

@@ -1,5 +1,6 @@
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
+using Store.Raft;
 using Store.State.Auth;
 using Store.State.Keyspaces;
 using Store.State.Mvcc;
@@ -7,7 +8,13 @@ using Store.State.Mvcc;
 namespace Store.State.Links;
 
 /// <summary>Applies what a cluster learns about its sites. See <see cref="SiteExchange"/>.</summary>
-sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table, EpochRunner epochs)
+sealed class SiteRunner(
+    MvccStore store,
+    AuthTable auth,
+    ReplicationTable table,
+    EpochRunner epochs,
+    FailoverRunner failover
+)
 {
     ReplicationView View => table.View;
 
@@ -64,6 +71,20 @@ sealed class SiteRunner(MvccStore store, AuthTable auth, ReplicationTable table,
     {
         if (rollback.Next is { } next && SiteExchange.HasLost(View, epochs.Position, rollback))
             epochs.Repair(next, EpochCause.Rollback);
+        return StoreError.None;
+    }
+
+    public StoreError MarkListed()
+    {
+        if (View is { Role: ClusterRole.Waiting, Cluster: { } link })
+            table.Save(link.With(changed => changed.IsListed = true));
+        return StoreError.None;
+    }
+
+    public StoreError FenceMoved(IEnumerable<uint> tenants, LogIndex index)
+    {
+        if (View.Role == ClusterRole.Primary)
+            failover.FenceMoved(tenants, index);
         return StoreError.None;
     }
 

@@ -52,10 +52,6 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
             Epoch = epoch,
             KnownRevision = States.Select(site => site.Revision).DefaultIfEmpty().Max(),
             AfterEpoch = view.Replication.Latest?.Id ?? 0,
-            MovedTenants = { States.Where(site => HasLaterTenants(site, view)).SelectMany(site => site.MovedTenants) },
+            MovedTenants = { States.SelectMany(site => MovedTenants.LostBy(view, site)) },
         };
-
-    static bool HasLaterTenants(SourceInfo site, StateView view) =>
-        Lineage.AreRelated(view.Replication.Epochs, site.Epochs)
-        && site.AuthVersion > Lineage.Shared(view, site).AuthVersion;
 }

@@ -52,8 +52,8 @@ sealed class TenantOperationRunner(
     /// <summary>Starts an operation without any check, and returns the fenced tenant.</summary>
     public Tenant Fence(Tenant tenant, BeginTenantOperation begin, LogIndex index)
     {
-        if (begin.State == TenantState.Deleting && MovedTenants.IsServedElsewhere(tenant))
-            auth.SaveCatalog(MovedTenants.WithDeleted(auth.View.Tenants.Catalog, tenant));
+        if (begin.State == TenantState.Deleting && tenant.IsServedElsewhere)
+            RememberMove(tenant);
         var operation = new TenantOperation
         {
             State = begin.State,
@@ -195,5 +195,14 @@ sealed class TenantOperationRunner(
             writer.DeleteRange(new() { Key = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(key) });
         foreach (var id in leases.OwnedBy(tenant.Id).Take(count - keys.Count).ToList())
             writer.Revoke(id);
+    }
+
+    void RememberMove(Tenant deleted)
+    {
+        const int MaxMovedIds = 4096;
+        var catalog = new TenantCatalog(auth.View.Tenants.Catalog) { MovedIds = { deleted.Id } };
+        if (catalog.MovedIds.Count > MaxMovedIds)
+            catalog.MovedIds.RemoveAt(0);
+        auth.SaveCatalog(catalog);
     }
 }

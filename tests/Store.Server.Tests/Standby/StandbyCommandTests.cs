@@ -88,6 +88,21 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    public async Task A_retired_site_steps_down_and_does_not_mistake_the_detached_primary_for_a_lost_one()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        a.Kill();
+        await b.RunAsync("promote --force --yes");
+        await b.RunAsync("detach --yes");
+
+        await a.StartAsync();
+
+        await a.UntilRoleAsync(ClusterRole.Fenced);
+        Assert.Contains("blocked by PrimaryResponds", await a.FailAsync("promote --force --yes"));
+    }
+
+    [Fact]
     public async Task A_primary_that_has_lost_its_flags_serves_only_after_it_is_detached()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -27,7 +27,11 @@ sealed class SimSource(ClusterPair pair, World source, SimTarget target, string 
                     if (
                         error == StoreError.None
                         && request.Caller is { } caller
-                        && SiteExchange.Learn(member.Replica.State.View, caller, ((IChangeTarget)target).NewEpoch)
+                        && SiteExchange.LearnFromCaller(
+                            member.Replica.State.View,
+                            caller,
+                            ((IChangeTarget)target).NewEpoch
+                        )
                             is { } command
                     )
                         member.Propose(command, Describe);

@@ -104,7 +104,7 @@ sealed class SiteMachine
 
     void Learn(SourceInfo other)
     {
-        if (SiteExchange.Learn(Machine.View, other, NewEpoch) is { } command)
+        if (SiteExchange.LearnFromCaller(Machine.View, other, NewEpoch) is { } command)
             Run(command);
     }
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.Protocol.Replication;
 using Store.State.Engine;
 using Store.State.Links;
@@ -74,6 +75,68 @@ public sealed class SiteStateTests
         c.Contact(a);
 
         Assert.Equal(ClusterRole.Primary, a.Own.Role);
+    }
+
+    [Fact]
+    public void A_test_restore_that_no_site_calls_does_not_take_over_while_the_primary_is_down()
+    {
+        var copy = new SiteMachine("a", a.Machine.Restored());
+
+        Assert.Contains("no other site has reached", copy.Plan(b.State).Problem?.Message);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_serving_primary_fences_a_tenant_once_if_it_has_lost_a_move_that_has_ended(bool hasEnded)
+    {
+        var former = WithTenant();
+        var promoted = former.AddStandby("b");
+        var key = ByteString.CopyFromUtf8("hash");
+        var source = new SourceIdentity(Lineage.IdentityOf(former.State)) { Tenant = 1 };
+        former.Run(
+            new()
+            {
+                Authorize = new() { Tenant = "shop", KeyHash = key },
+            }
+        );
+        former.Run(
+            new()
+            {
+                Fence = new()
+                {
+                    Identity = source,
+                    Attempt = new() { Number = 1 },
+                },
+            }
+        );
+        if (hasEnded)
+            former.Run(
+                new()
+                {
+                    Revoke = new() { Tenant = 1, KeyHash = key },
+                }
+            );
+        promoted.FailOver();
+
+        Assert.Equal(hasEnded, IsFencedAfterContact());
+        promoted.Run(
+            new()
+            {
+                Request = new()
+                {
+                    Tenant = "shop",
+                    Promote = new() { Force = true },
+                },
+            }
+        );
+        Assert.False(IsFencedAfterContact());
+
+        bool IsFencedAfterContact()
+        {
+            promoted.Contact(former);
+            return promoted.Machine.View.Auth.Tenants.Find("shop")!.IsFenced;
+        }
     }
 
     [Fact]
@@ -166,7 +229,7 @@ public sealed class SiteStateTests
     {
         a.Recover();
 
-        Assert.Equal(LinkAction.EndWait, a.Plan(b.State).Action);
+        Assert.Equal(LinkAction.EndWait, a.Contact(b).Action);
         Assert.Equal(LinkAction.Wait, a.Plan(new(b.State) { IsSwitchingOver = true }).Action);
         Assert.Equal(LinkAction.Wait, a.Plan(new(b.State) { ReachesPrimary = true }).Action);
         Assert.Equal(LinkAction.Wait, a.Contact(new SiteMachine("b", b.Machine.Restored())).Action);
