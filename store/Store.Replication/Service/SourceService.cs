@@ -169,6 +169,9 @@ public sealed class SourceService(
     {
         RequireScope(call, source?.Tenant);
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        // A detached cluster can no longer be fenced, so its former standbys must not appear healthy.
+        if (TenantOf(call) == 0 && node.View.Replication.Cluster is null)
+            throw StatusMapping.ToException(StoreError.LinkNotFound);
         return await flow.PinnedViews.PinAsync(node, call.Http);
     }
 }

@@ -103,6 +103,17 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    public async Task A_standby_reports_that_its_primary_was_detached()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+
+        await a.RunAsync("detach --yes");
+
+        await b.UntilProblemAsync(ProblemReason.SourceNotReady);
+    }
+
+    [Fact]
     public async Task A_primary_that_has_lost_its_flags_serves_only_after_it_is_detached()
     {
         await using var sites = await SiteGroup.StartAsync();
