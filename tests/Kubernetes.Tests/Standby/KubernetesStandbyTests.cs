@@ -60,7 +60,7 @@ public sealed class KubernetesStandbyTests
 
         await pair.PatchAsync(East, "replication: null");
         await pair.UntilAsync(East, "the detachment", status =>
-            !status.GetProperty("replication").TryGetProperty("stage", out _) && StoreClusterFixture.Ready(status)
+            StoreClusterFixture.Ready(status) && !status.GetProperty("replication").TryGetProperty("stage", out _)
         );
         await PutAsync(East, "alone");
     }
