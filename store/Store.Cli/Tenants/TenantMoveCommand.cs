@@ -73,7 +73,7 @@ sealed class TenantMoveCommand(TenantInvocation run)
             null or { Link.Intent: LinkIntent.CancelMove } => throw new ConfigurationException("the move was canceled"),
             var link when isSwitching => throw new ConfigurationException(
                 link.Link.SwitchoverFailure is { } failure
-                    ? $"the switchover failed, and the tenant stays at the source: {LinkFormat.Problem(failure)}"
+                    ? $"the switchover failed, and the tenant is not served here: {LinkFormat.Problem(failure)}"
                     : "the switchover was canceled"
             ),
             var link => run.Report(

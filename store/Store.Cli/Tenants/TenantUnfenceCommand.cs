@@ -33,8 +33,9 @@ static class TenantUnfenceCommand
         var isInterrupted = state == TenantState.Receiving && links.LinkIn(await links.StatusAsync()) is null;
         if (state != TenantState.Moved && !isInterrupted)
             throw new ConfigurationException($"tenant {name} has not moved to another cluster; its state is {state}");
-        var risk = isInterrupted ? "This copy may be incomplete, and another" : "Another";
-        if (!run.Confirm($"{risk} cluster may be serving tenant {name}. Serve it in this cluster again?"))
+        var risk = isInterrupted ? "this copy may be incomplete, and another" : "another";
+        await run.Error.WriteLineAsync($"warning: {risk} cluster may be serving tenant {name}");
+        if (!run.Confirm("Serve it in this cluster again?"))
         {
             await run.Out.WriteLineAsync("Nothing was changed.");
             return 1;

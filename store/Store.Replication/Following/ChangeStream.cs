@@ -204,8 +204,7 @@ sealed class ChangeStream(
         Problems.Of(
             ProblemReason.SourceNotReady,
             link.Site.Length > 0
-                ? "the primary could not be fenced: it is switching over to another site, or its --sites lists another"
-                    + " cluster under this site's name"
+                ? "the primary could not be fenced: it is switching over to another site"
                 : "the source could not be fenced: the tenant is being restored or has moved to another target, or a"
                     + " standby of the source is not following it"
         );

@@ -36,6 +36,12 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
         async Task<SiteContact> ExchangeAsync(string site)
         {
             var contact = await ContactAsync(site, request, canceled);
+            // A member that has started in the meantime makes this cluster look like another one.
+            if (
+                contact.State?.Callback?.OtherCluster is not null
+                && !await HasInstanceAsync(target, request.Caller.Instance, canceled)
+            )
+                contact.State.Callback = null;
             if (
                 await LearnAsync(target, contact, canceled) is { } command
                 && await target.ProposeAsync(command, canceled) is not StoreError.None and var error
@@ -46,7 +52,7 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
     }
 
     /// <summary>Repeats the survey until it meets a condition.</summary>
-    public async Task<SiteSurvey> SurveyUntilAsync(
+    public async Task SurveyUntilAsync(
         IChangeTarget target,
         Func<SiteSurvey, bool> condition,
         CancellationToken canceled
@@ -56,8 +62,8 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
         {
             try
             {
-                if (await SurveyAsync(target, checksumRevision: 0, canceled) is var survey && condition(survey))
-                    return survey;
+                if (condition(await SurveyAsync(target, checksumRevision: 0, canceled)))
+                    return;
             }
             catch (ReplicationException)
             {
@@ -73,13 +79,17 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
             source.Dispose();
     }
 
+    static async Task<bool> HasInstanceAsync(IChangeTarget target, ulong instance, CancellationToken canceled) =>
+        await target.ReadIndexAsync(canceled) == StoreError.None
+        && target.View.Replication.Cluster?.Link.Instance == instance;
+
     async Task<ReplicationCommand?> LearnAsync(IChangeTarget target, SiteContact contact, CancellationToken canceled)
     {
         if (contact.State is { } state)
             return SiteExchange.Learn(target.View, state, target.NewEpoch);
         // This site may have been retired or its key replaced while it was down, which must not hide a promotion.
         return
-            contact.Problem!.Reason != ProblemReason.SourceUnreachable
+            contact.IsRunning
             && target.View.Replication.Epochs is [var origin, ..]
             && await sources[contact.Site].TryReadEpochsAsync(origin.Id, canceled) is { } epochs
             ? SiteExchange.LearnPromotion(target.View.Replication, epochs)

@@ -7,6 +7,8 @@ namespace Store.Replication.Following;
 /// <summary>Serves the link of a cluster that has sites, in every role. See docs/design/sites.md.</summary>
 public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWorker(target, tenant: 0)
 {
+    const long CallbackIntervalMs = 10_000;
+
     readonly Verifier verifier = new(target);
 
     private protected override IChangeSource SourceOf(LinkState link) => sites[link.Progress.SourceSite];
@@ -68,7 +70,18 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
         using var comparisons = verifier.Start(source, Lineage.IdentityOf(primary), writer, canceled);
         if (action == LinkAction.VerifyAndFollow)
             await comparisons.CompareNowAsync();
-        await stream.FollowAsync(afterPull: comparisons.ContinueAsync);
+        var (callback, checkedMs) = (primary.Callback, Target.Now.MonotonicMs);
+        await stream.FollowAsync(afterPull: async () =>
+        {
+            await comparisons.ContinueAsync();
+            // Until the primary has reached this cluster, it may be the duplicate of a standby that is down.
+            if (callback is not null || Target.Now.MonotonicMs - checkedMs < CallbackIntervalMs)
+                return;
+            var request = new DescribeRequest { Caller = SiteExchange.Describe(Target.View, Target.Now.WallMs) };
+            (callback, checkedMs) = ((await source.DescribeAsync(request, canceled)).Callback, Target.Now.MonotonicMs);
+            if (callback?.OtherCluster is not null)
+                throw ReplicationException.Outdated("the primary reaches another cluster under this site's name");
+        });
     }
 
     (long Revision, uint? Checksum) LatestChecksum()

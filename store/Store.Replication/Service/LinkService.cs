@@ -68,15 +68,6 @@ public sealed class LinkService(
         return await ProposeAsync(new() { Create = create }, call);
     }
 
-    public ValueTask<RpcResult> CancelAsync(CancelRequest request, RpcCall call) =>
-        ProposeAsync(
-            new()
-            {
-                Request = new() { Tenant = request.Tenant, Cancel = request },
-            },
-            call
-        );
-
     async Task<SourceInfo> AuthorizeAsync(FollowRequest request, string? key, RpcCall call)
     {
         try

@@ -46,7 +46,7 @@ static partial class ReplicationLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "serving as the primary although another site has not responded; check that it was not promoted"
+        Message = "serving as the primary without contact with every site; check that no other is a primary"
     )]
     public static partial void ServingUnconfirmed(ILogger logger, double timeoutSeconds);
 

@@ -66,6 +66,26 @@ public sealed class SiteService(
             : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view, target.NewEpoch()) }, call);
     }
 
+    public async ValueTask<RpcResult> CancelAsync(CancelRequest request, RpcCall call)
+    {
+        // A site that keeps running could be promoted later, and could not fence a detached cluster.
+        if (
+            request is { Tenant: "", Remove: true, Force: false }
+            && await SurveyAsync(call, evenIfPrimary: true) is ({ Replication.Role: ClusterRole.Primary }, var survey)
+            && survey.Contacts.FirstOrDefault(contact => contact.IsRunning) is { } running
+        )
+            return Rejected(
+                $"site {running.Site} is still running; stop it permanently before you detach this cluster"
+            );
+        return await links.ProposeAsync(
+            new()
+            {
+                Request = new() { Tenant = request.Tenant, Cancel = request },
+            },
+            call
+        );
+    }
+
     public async ValueTask<RpcResult> RejoinAsync(RejoinRequest request, RpcCall call)
     {
         var (view, survey) = await SurveyAsync(call);
@@ -142,11 +162,11 @@ public sealed class SiteService(
             : Rejected("a tenant's restore still needs some of the history; repeat the command when it has ended");
     }
 
-    /// <summary>Returns the cluster's state after it has contacted the other sites. A primary contacts none.</summary>
-    async Task<(StateView View, SiteSurvey Survey)> SurveyAsync(RpcCall call)
+    /// <summary>Returns the cluster's state after it has contacted the other sites.</summary>
+    async Task<(StateView View, SiteSurvey Survey)> SurveyAsync(RpcCall call, bool evenIfPrimary = false)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        if (node.View is { Replication.Role: ClusterRole.Primary } primary)
+        if (!evenIfPrimary && node.View is { Replication.Role: ClusterRole.Primary } primary)
             return (primary, new SiteSurvey([]));
         using var sites = sources.OpenSites();
         try

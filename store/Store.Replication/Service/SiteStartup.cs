@@ -27,7 +27,11 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
         var deadlineMs = target.Now.MonotonicMs + (long)sites.StartupTimeout.TotalMilliseconds;
         using var others = sources.OpenSites();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var contact = others.SurveyUntilAsync(target, survey => survey.Failure is null, ended.Token);
+        var contact = others.SurveyUntilAsync(
+            target,
+            survey => survey is { Failure: null, IsListed: true },
+            ended.Token
+        );
         while (!contact.IsCompletedSuccessfully && MayBeSuperseded(started))
         {
             if (

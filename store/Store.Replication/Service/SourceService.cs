@@ -28,23 +28,26 @@ public sealed class SourceService(
     static readonly TimeSpan SurveyTimeout = TimeSpan.FromSeconds(2);
 
     readonly ulong process = target.NewId();
+    readonly SiteCallbacks callbacks = new(sources, target);
 
     public async ValueTask<RpcResult> DescribeAsync(DescribeRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         RequireScope(call, node.View.Auth.Tenants.Find(request.Tenant)?.Id);
-        if (TenantOf(call) == 0)
-        {
-            if (request.Caller is not { } caller || !sources.Sites!.Others.Contains(caller.Site))
-                return new Status(
-                    StatusCode.FailedPrecondition,
-                    $"the caller is not one of the other sites of {sources.Sites!.Name}; give every site the same"
-                        + " --sites and its own --site"
-                );
-            if (SiteExchange.LearnFromCaller(node.View, caller, target.NewEpoch) is { } learned)
-                (await target.ProposeAsync(learned, call.Aborted)).ThrowIfFailed();
-        }
-        return Describe(request);
+        if (TenantOf(call) != 0 || request.Caller is not { } caller)
+            return Describe(request);
+        if (!sources.Sites!.Others.Contains(caller.Site))
+            return new Status(
+                StatusCode.FailedPrecondition,
+                $"the caller is not one of the other sites of {sources.Sites.Name}; give every site the same --sites"
+                    + " and its own --site"
+            );
+        // A promotion applies wherever it has happened, but a duplicate must not move the slot of a standby.
+        await ApplyAsync(SiteExchange.LearnPromotion(node.View.Replication, caller), call);
+        var callback = await callbacks.CheckAsync(caller, call.Aborted);
+        if (callback?.OtherCluster is null)
+            await ApplyAsync(SiteExchange.Learn(node.View, caller, target.NewEpoch), call);
+        return Describe(request, callback);
     }
 
     public ValueTask<RpcResult> EpochsAsync(EpochsRequest request, RpcCall call)
@@ -109,14 +112,11 @@ public sealed class SourceService(
     public async ValueTask<RpcResult> FenceAsync(FenceRequest request, RpcCall call)
     {
         RequireScope(call, request.Identity?.Tenant);
-        if (TenantOf(call) == 0 && await IsUnlistedAsync())
-            return StoreError.FenceRejected;
         var result = await node.ProposeAsync(new() { Replication = new() { Fence = request } }, call, identity);
         if (result.Failed || TenantOf(call) == 0 || node.View.Replication.Cluster is null)
             return result;
         // After a failover without the fence, two clusters would serve the tenant.
-        var authVersion = node.View.Auth.Version;
-        return await SurveyUntilAsync(survey => survey.AllHave(request.Identity!.Epoch, authVersion)) is not null
+        return await ReachesStandbysAsync(request.Identity!.Epoch, node.View.Auth.Version)
             ? result
             : StoreError.FenceRejected;
     }
@@ -127,34 +127,33 @@ public sealed class SourceService(
         return node.ProposeAsync(new() { Replication = new() { Unfence = request } }, call, identity);
     }
 
-    /// <summary>
-    /// Returns whether the caller has only the name of a site, so that the others could not follow it.
-    /// </summary>
-    async Task<bool> IsUnlistedAsync() =>
-        node.View.Replication is { Role: ClusterRole.Primary, Cluster.Progress.Problem: null }
-        && await SurveyUntilAsync(_ => true) is { RulesOutSwitchover: true };
+    async Task ApplyAsync(ReplicationCommand? learned, RpcCall call)
+    {
+        if (learned is not null)
+            (await target.ProposeAsync(learned, call.Aborted)).ThrowIfFailed();
+    }
 
-    /// <summary>
-    /// Returns the first survey of the other sites that meets a condition, or <c>null</c> after a timeout.
-    /// </summary>
-    async Task<SiteSurvey?> SurveyUntilAsync(Func<SiteSurvey, bool> condition)
+    /// <summary>Returns whether all standbys get a change of the tenants before the timeout.</summary>
+    async Task<bool> ReachesStandbysAsync(ulong epoch, ulong authVersion)
     {
         using var timeout = new CancellationTokenSource(SurveyTimeout);
         using var sites = sources.OpenSites();
         try
         {
-            return await sites.SurveyUntilAsync(target, condition, timeout.Token);
+            await sites.SurveyUntilAsync(target, survey => survey.AllHave(epoch, authVersion), timeout.Token);
+            return true;
         }
         catch (OperationCanceledException)
         {
-            return null;
+            return false;
         }
     }
 
-    RpcResult Describe(DescribeRequest request)
+    RpcResult Describe(DescribeRequest request, Callback? callback = null)
     {
         using var pinned = node.View.Pin();
         var error = ChangeReader.Describe(pinned, request, target.Now.WallMs, out var info);
+        info.Callback = callback;
         return error != StoreError.None ? error : RpcResult.Of(info);
     }
 
@@ -169,9 +168,6 @@ public sealed class SourceService(
     {
         RequireScope(call, source?.Tenant);
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        // A detached cluster can no longer be fenced, so its former standbys must not appear healthy.
-        if (TenantOf(call) == 0 && node.View.Replication.Cluster is null)
-            throw StatusMapping.ToException(StoreError.LinkNotFound);
         return await flow.PinnedViews.PinAsync(node, call.Http);
     }
 }

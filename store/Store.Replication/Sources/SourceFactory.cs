@@ -81,10 +81,13 @@ public sealed class SourceFactory(string directory, string? credentials, SiteOpt
     }
 
     public OtherSites OpenSites() =>
-        new((sites?.Others ?? []).ToDictionary(name => name, OpenSite))
+        new((sites?.Others ?? []).ToDictionary(name => name, name => OpenSite(sites!.Urls[name])))
         {
             IsFirstSite = sites is not null && sites.Urls.First().Key == sites.Name,
         };
+
+    internal IChangeSource OpenSite(IEnumerable<string> urls) =>
+        TryOpen(() => OpenCluster(urls, credentials!, tenant: "", tenantId: 0));
 
     /// <param name="tenant">The name of the tenant in this cluster.</param>
     /// <param name="sourceTenant">The ID of the tenant at the source.</param>
@@ -143,9 +146,6 @@ public sealed class SourceFactory(string directory, string? credentials, SiteOpt
     static string PasswordFileOf(string tenant) => $"{tenant.Replace('/', '_')}.password";
 
     static string UserOf(Source source) => source.Files.GetValueOrDefault("username")?.ToStringUtf8().Trim() ?? "root";
-
-    IChangeSource OpenSite(string name) =>
-        TryOpen(() => OpenCluster(sites!.Urls[name], credentials!, tenant: "", tenantId: 0));
 
     static ClusterSource OpenCluster(IEnumerable<string> urls, string files, string tenant, uint tenantId) =>
         new(Connect(urls, files, member => member), tenant, () => ReplicationKeys.Headers(files, tenantId));

@@ -142,7 +142,7 @@ sealed class RoleStage : RpcStage
     static bool WritesData(RpcCall call) =>
         call.Method.Has(MethodTraits.Writes)
         && call.Method.Access != AccessRule.Public
-        && call.Request is not Protocol.Replication.CancelRequest
+        && call.Request is not Protocol.Replication.CancelRequest { Tenant: "", Remove: true }
         && !SiteServices.Contains(call.Method.Descriptor.Service.FullName);
 
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);

@@ -67,7 +67,7 @@ static class LinkCommands
             Kind.Retain => state.Sites.Retain(link.Retain),
             Kind.Authorize => state.Fences.Authorize(link.Authorize),
             Kind.Revoke => state.Fences.Revoke(link.Revoke),
-            Kind.MarkListed => state.Sites.MarkListed(),
+            Kind.Duplicate => state.Sites.StepDown(link.Duplicate),
             Kind.FenceMoved => state.Sites.FenceMoved(link.FenceMoved.Ids, index),
             _ => StoreError.UnknownMethod,
         };

@@ -68,11 +68,12 @@ public sealed class ChangeReader
         )
             return null;
         var tenant = view.Auth.Tenants.Find(identity.Tenant);
-        return
-            epoch.Id == identity.Epoch
-            && (identity.Tenant == 0 || tenant is { State: TenantState.Active or TenantState.Moved })
-            ? new(pinned, tenant)
-            : null;
+        // A detached cluster can no longer be fenced, so its former standbys must not appear healthy.
+        var isOffered =
+            identity.Tenant == 0
+                ? view.Replication.Cluster is not null
+                : tenant is { State: TenantState.Active or TenantState.Moved };
+        return epoch.Id == identity.Epoch && isOffered ? new(pinned, tenant) : null;
     }
 
     /// <summary>Returns the content lazily, so the view must stay pinned during enumeration.</summary>

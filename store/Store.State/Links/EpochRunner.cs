@@ -47,7 +47,7 @@ sealed class EpochRunner(
         if (View.Cluster is { } link)
             table.Interrupt(
                 link.WithoutSwitchover("this cluster was recovered")
-                    .With(changed => (changed.Id, changed.IsListed) = (epoch.Id, false))
+                    .With(changed => changed.Id = changed.Instance = epoch.Id)
             );
         if (View is not { Epochs: [.., { Id: not 0 } last], Cluster: null or { Link.Stage: LinkStage.Monitoring } })
             return;
@@ -180,7 +180,12 @@ sealed class EpochRunner(
         table.Interrupt(
             link with
             {
-                Link = new Link { Id = link.Link.Id, Site = epoch.Site },
+                Link = new Link
+                {
+                    Id = link.Link.Id,
+                    Site = epoch.Site,
+                    Instance = link.Link.Instance,
+                },
                 Progress = new(),
             }
         );

@@ -47,7 +47,7 @@ public static class Lineage
             : Problems.Of(
                 ProblemReason.OtherIdentity,
                 "this cluster's data is unrelated to that of the other sites; save a snapshot of each, and"
-                    + " then either rejoin or promote this cluster"
+                    + " then promote this cluster to keep its data, or let it rejoin to discard its data"
             );
         problem.CommonRevision = shared.Revision;
         problem.HasAuthChanges = shared.AuthVersion < position.AuthVersion;

@@ -32,6 +32,8 @@ public static class PromotionChecks
             );
         if (link.Link.Divergence is { } divergence)
             yield return divergence;
+        if (link.Progress.Problem is { Reason: ProblemReason.DuplicateSite } duplicate)
+            yield return duplicate;
         if (capacity.CheckData(view, view.LiveBytes, view.ResidentBytes - view.HistoryBytes) is { } tooLarge)
             yield return tooLarge;
         if (view.Cluster.IsCorrupt || view.Cluster.IsFull)
@@ -44,7 +46,10 @@ public static class PromotionChecks
         var own = view.Replication;
         if (survey.PrimaryFor(own) is not { } primary)
             return survey.Failure ?? Problems.Of(ProblemReason.SourceNotReady, "no other site is the primary");
-        if ((LinkProtocol.Check(primary) ?? Obstacles(view, capacity).FirstOrDefault()) is { } problem)
+        if (
+            (survey.Duplicate ?? LinkProtocol.Check(primary) ?? Obstacles(view, capacity).FirstOrDefault()) is
+            { } problem
+        )
             return problem;
         if (own is not { Role: ClusterRole.Standby, Cluster.Link: { Copy: null, Consent: null } link })
             return Problems.Of(
@@ -81,7 +86,7 @@ public static class PromotionChecks
     static bool ShowsPrimary(SiteContact contact, ReplicationView own) =>
         contact.State is { } site
             ? site.Role == ClusterRole.Primary || site.IsSwitchingOver || (site.ReachesPrimary && !own.OwnsEpoch)
-            : contact.Problem!.Reason != ProblemReason.SourceUnreachable;
+            : contact.IsRunning;
 
     /// <summary>A restore raises the revision without writes, and diverged data has already been abandoned.</summary>
     static bool IsAhead(SourceInfo site, StateView view)

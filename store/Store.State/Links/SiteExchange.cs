@@ -33,6 +33,7 @@ public static class SiteExchange
             MinProtocol = LinkProtocol.Min,
             MaxProtocol = LinkProtocol.Max,
             Site = replication.Site,
+            Instance = link?.Link.Instance ?? 0,
             // A site keeps its own users until a copy replaces them.
             AuthVersion = replication.IsCopying ? 0 : view.Auth.Version,
             MovedTenants = { MovedTenants.IdsIn(view) },
@@ -58,6 +59,16 @@ public static class SiteExchange
             return null;
         if (LearnPromotion(own, other) is { } supersede)
             return supersede;
+        // A primary and a copy of its disks have the same rank, so the one that the other sites list remains.
+        if (
+            own is { OwnsEpoch: true, Latest: { } latest }
+            && other.Callback?.OtherCluster is { OwnsEpoch: true, Epochs: [.., var listed] }
+            && !Ranks.Outranks(latest, listed)
+        )
+            return new()
+            {
+                Duplicate = new() { Epoch = latest.Id, Next = newEpoch() },
+            };
         var rollback = new DetectedRollback
         {
             Epoch = own.Latest?.Id ?? 0,
@@ -75,15 +86,6 @@ public static class SiteExchange
             return new() { FenceMoved = new() { Ids = { moved } } };
         return own.OwnsEpoch ? UpdateSlot(own, other) : null;
     }
-
-    /// <summary>Like <see cref="Learn"/>, for a site that has called this cluster.</summary>
-    public static ReplicationCommand? LearnFromCaller(StateView view, SourceInfo caller, Func<Epoch> newEpoch) =>
-        Learn(view, caller, newEpoch)
-        ?? (
-            view.Replication is { Role: ClusterRole.Waiting, Cluster.Link.IsListed: false }
-                ? new() { MarkListed = true }
-                : null
-        );
 
     /// <summary>Returns the command that records a later promotion, if another site's epochs show one.</summary>
     public static ReplicationCommand? LearnPromotion(ReplicationView own, SourceInfo other) =>

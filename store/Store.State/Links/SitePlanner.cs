@@ -16,8 +16,10 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
     /// <param name="isFirstSite">Whether this site becomes the primary if all sites are empty.</param>
     public LinkPlan Plan(uint? checksum, bool isFirstSite)
     {
+        if (survey.Duplicate is { } duplicate)
+            return duplicate;
         if (Own.OwnsEpoch)
-            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys());
+            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed());
         if (survey.PrimaryFor(Own) is { } primary)
             return LinkProtocol.Check(primary) is { } incompatible ? incompatible : PlanStandby(primary, checksum);
         if (survey.Failure is { } failure)
@@ -27,12 +29,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         if (!CanEndWait(isFirstSite))
             return NotReady($"no site is the primary; {Advice()}");
         // A test restore that was started with a site's flags must not take over when that site restarts.
-        return Link.IsListed
-            ? LinkAction.EndWait
-            : NotReady(
-                "no other site has reached this cluster; check its URLs in their --sites, or, if it is a test restore,"
-                    + " restore it again and start it without --sites"
-            );
+        return CheckListed() is { } unlisted ? unlisted : LinkAction.EndWait;
     }
 
     LinkPlan PlanStandby(SourceInfo primary, uint? checksum)
@@ -68,15 +65,24 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
 
     /// <summary>
     /// Each waiting site contacts the others after it began to wait, so at least one of two sees the other. A rollback
-    /// is an accident, so an administrator must choose between its data and the standby's.
+    /// or a duplicate is an accident, so an administrator must choose the data to keep.
     /// </summary>
     bool CanEndWait(bool isFirstSite) =>
         Own switch
         {
-            { Role: not ClusterRole.Waiting } or { Epochs: [.., { Cause: EpochCause.Rollback }] } => false,
+            { Role: not ClusterRole.Waiting }
+            or { Epochs: [.., { Cause: EpochCause.Rollback or EpochCause.Duplicate }] } => false,
             { Epochs: [] } => isFirstSite && Own.Latest is null && survey.States.All(site => site.Epochs.Count == 0),
             _ => !survey.States.Any(site => site is { Role: ClusterRole.Waiting, Epochs.Count: > 0 }),
         };
+
+    Problem? CheckListed() =>
+        survey.IsListed
+            ? null
+            : NotReady(
+                "no other site has reached this cluster; check its URLs in their --sites, and the firewall. Start a"
+                    + " test restore without --sites"
+            );
 
     Problem? CheckFence() =>
         Own.Role == ClusterRole.Fenced && survey.RulesOutSwitchover

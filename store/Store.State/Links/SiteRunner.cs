@@ -39,7 +39,7 @@ sealed class SiteRunner(
             var stage = isEmpty ? LinkStage.Copying : LinkStage.Monitoring;
             link = LinkState.New(tenant: 0, new Link { Id = join.Link, Stage = stage });
         }
-        table.Save(link.With(changed => changed.Site = join.Site));
+        table.Save(link.With(changed => (changed.Site, changed.Instance) = (join.Site, join.Link)));
         table.RemoveSlots(slot => !join.Others.Contains(slot.Site));
         return StoreError.None;
     }
@@ -74,10 +74,10 @@ sealed class SiteRunner(
         return StoreError.None;
     }
 
-    public StoreError MarkListed()
+    public StoreError StepDown(DetectedDuplicate duplicate)
     {
-        if (View is { Role: ClusterRole.Waiting, Cluster: { } link })
-            table.Save(link.With(changed => changed.IsListed = true));
+        if (duplicate.Next is { } next && View.OwnsEpoch && View.Latest?.Id == duplicate.Epoch)
+            epochs.Repair(next, EpochCause.Duplicate);
         return StoreError.None;
     }
 

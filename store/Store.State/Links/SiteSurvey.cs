@@ -6,7 +6,11 @@ using Store.State.Views;
 namespace Store.State.Links;
 
 /// <summary>The outcome of contacting one site. Exactly one of its state and the problem is set.</summary>
-public sealed record SiteContact(string Site, SourceInfo? State, Problem? Problem);
+public sealed record SiteContact(string Site, SourceInfo? State, Problem? Problem)
+{
+    /// <summary>Whether the site has responded, even if only to reject the caller.</summary>
+    public bool IsRunning => Problem?.Reason != ProblemReason.SourceUnreachable;
+}
 
 /// <summary>The outcome of contacting every other site once.</summary>
 public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
@@ -23,6 +27,19 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
                 "this member knows no other site; start every member with --sites, or run 'store standby detach' on a"
                     + " primary whose other sites are retired"
             );
+
+    /// <summary>Whether a site has reached this cluster at the URLs in its configuration.</summary>
+    public bool IsListed => States.Any(site => site.Callback is { OtherCluster: null });
+
+    /// <summary>The problem if a site reaches another cluster under this site's name, or <c>null</c>.</summary>
+    public Problem? Duplicate =>
+        States.FirstOrDefault(site => site.Callback?.OtherCluster is not null) is { } witness
+            ? Problems.Of(
+                ProblemReason.DuplicateSite,
+                $"site {witness.Site} reaches another cluster as site {witness.Callback.OtherCluster.Site}; stop one of"
+                    + " the two, or correct --site and --sites. For a test, restore a snapshot without these flags"
+            )
+            : null;
 
     /// <summary>Whether every site has responded that it is not switching over.</summary>
     public bool RulesOutSwitchover => Failure is null && !States.Any(site => site.IsSwitchingOver);

@@ -90,7 +90,7 @@ public sealed class SiteMoveTests
             1,
             (await RunAsync($"restore shop --yes --at {(await b.StatusAsync()).Header.Revision}")).ExitCode
         );
-        (await RunAsync("unfence shop --yes")).Succeeded();
+        Assert.Contains("may be incomplete", (await RunAsync("unfence shop --yes")).Succeeded().Error);
 
         Assert.Equal("value", await b.As("shop").GetAsync("key"));
 

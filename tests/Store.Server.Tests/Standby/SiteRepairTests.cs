@@ -197,27 +197,6 @@ public sealed class SiteRepairTests
         }
     }
 
-    [Fact]
-    public async Task A_standby_that_the_other_sites_do_not_know_cannot_take_over()
-    {
-        await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
-        var (a, b) = sites;
-        var duplicate = sites.All[2];
-        duplicate.Erase();
-        a.Kill();
-        a.Member.Environment["STORE_SITES"] = $"a={a.Urls[0]},b={b.Urls[0]}";
-        duplicate.Member.Environment["STORE_SITE"] = "b";
-        await Task.WhenAll(a.StartAsync(), duplicate.StartAsync());
-        await duplicate.UntilFollowingAsync(await a.Root.PutAsync("key"));
-        await a.UntilAsync(status => status.Cluster.Progress.Problem is null);
-
-        Assert.Contains("could not be fenced", await duplicate.FailAsync("promote"));
-        duplicate.Kill();
-        duplicate.Member.Environment.Clear();
-        await duplicate.StartAsync();
-        Assert.Contains("cannot check the other sites", await duplicate.FailAsync("promote --force --yes"));
-    }
-
     /// <summary>Runs a site for a while, and then stops it and reverts its disk.</summary>
     static async Task RevertAsync(LoopbackSite site, Func<Task> undone)
     {

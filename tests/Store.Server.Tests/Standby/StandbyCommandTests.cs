@@ -103,11 +103,13 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
-    public async Task A_standby_reports_that_its_primary_was_detached()
+    public async Task A_primary_is_detached_only_without_contact_and_its_standby_reports_it()
     {
         await using var sites = await SiteGroup.StartAsync();
         var (a, b) = sites;
+        Assert.Contains("site b is still running", await a.FailAsync("detach --yes"));
 
+        b.Proxies[0].Partition();
         await a.RunAsync("detach --yes");
 
         await b.UntilProblemAsync(ProblemReason.SourceNotReady);

@@ -22,36 +22,42 @@ sealed class SimSource(ClusterPair pair, World source, SimTarget target, string 
     Bug Bug => pair.Options.Bug;
 
     public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken) =>
-        Require(await CallAsync<SourceInfo>(pair.Link.Send, (member, respond) => member.ReadIndex(error =>
-                {
-                    if (
-                        error == StoreError.None
-                        && request.Caller is { } caller
-                        && SiteExchange.LearnFromCaller(
-                            member.Replica.State.View,
-                            caller,
-                            ((IChangeTarget)target).NewEpoch
-                        )
-                            is { } command
-                    )
-                        member.Propose(command, Describe);
-                    else
-                        Describe(error);
-
-                    void Describe(StoreError failure) =>
-                        respond(
-                            failure != StoreError.None
-                                ? (failure, null)
-                                : Serve(member, (PinnedView pinned, out SourceInfo info) =>
-                                    ChangeReader.Describe(
-                                        pinned,
-                                        new(request) { Tenant = tenant },
-                                        source.WallClocks.Read(default).WallMs,
-                                        out info
-                                    )
+        new SourceInfo(Require(await CallAsync<SourceInfo>(pair.Link.Send, (member, respond) => member.ReadIndex(
+                        error =>
+                        {
+                            if (
+                                error == StoreError.None
+                                && request.Caller is { } caller
+                                && SiteExchange.Learn(
+                                    member.Replica.State.View,
+                                    caller,
+                                    ((IChangeTarget)target).NewEpoch
                                 )
-                        );
-                })));
+                                    is { } command
+                            )
+                                member.Propose(command, Describe);
+                            else
+                                Describe(error);
+
+                            void Describe(StoreError failure) =>
+                                respond(
+                                    failure != StoreError.None
+                                        ? (failure, null)
+                                        : Serve(member, (PinnedView pinned, out SourceInfo info) =>
+                                            ChangeReader.Describe(
+                                                pinned,
+                                                new(request) { Tenant = tenant },
+                                                source.WallClocks.Read(default).WallMs,
+                                                out info
+                                            )
+                                        )
+                                );
+                        }
+                    ))))
+        {
+            // The simulation has no duplicate sites.
+            Callback = new(),
+        };
 
     public async IAsyncEnumerable<ChangeBatch> CopyAsync(
         SourceIdentity identity,

@@ -35,7 +35,7 @@ sealed class SiteMachine
 
     public LinkState Link => Own.Cluster!;
 
-    public SourceInfo State => SiteExchange.Describe(Machine.View, nowMs: 60_000);
+    public SourceInfo State => new(SiteExchange.Describe(Machine.View, nowMs: 60_000)) { Callback = new() };
 
     public Capacity Capacity { get; set; } = new(QuotaBytes: 0, FreeDiskBytes: long.MaxValue);
 
@@ -102,9 +102,9 @@ sealed class SiteMachine
 
     public StoreError Run(ReplicationCommand command) => Machine.Run(new() { Replication = command }).Error;
 
-    void Learn(SourceInfo other)
+    public void Learn(SourceInfo other)
     {
-        if (SiteExchange.LearnFromCaller(Machine.View, other, NewEpoch) is { } command)
+        if (SiteExchange.Learn(Machine.View, other, NewEpoch) is { } command)
             Run(command);
     }
 }

@@ -82,7 +82,25 @@ public sealed class SiteStateTests
     {
         var copy = new SiteMachine("a", a.Machine.Restored());
 
-        Assert.Contains("no other site has reached", copy.Plan(b.State).Problem?.Message);
+        Assert.Contains("no other site has reached", copy.Plan(new(b.State) { Callback = null }).Problem?.Message);
+    }
+
+    [Fact]
+    public void A_primary_yields_only_to_a_listed_primary_that_it_does_not_outrank()
+    {
+        var c = a.AddStandby("c");
+        b.FailOver();
+
+        Assert.Equal(ClusterRole.Primary, RoleAfterFinding(new SiteMachine("b").State));
+        Assert.Equal(ClusterRole.Primary, RoleAfterFinding(new(a.State) { Site = "b" }));
+        Assert.Equal(ClusterRole.Waiting, RoleAfterFinding(b.State));
+        Assert.Equal(LinkAction.Wait, b.Plan(c.State).Action);
+
+        ClusterRole RoleAfterFinding(SourceInfo listed)
+        {
+            b.Learn(new(c.State) { Callback = new() { OtherCluster = listed } });
+            return b.Own.Role;
+        }
     }
 
     [Theory]
