@@ -143,6 +143,8 @@ sealed class CrashingOperator : IAsyncDisposable
 
     async Task<string?> ExecutedStepAsync(Victim victim)
     {
+        // The exporter repeats its last response for 300 ms, which would hide a step that was faster.
+        await Task.Delay(350);
         try
         {
             return (await http.GetStringAsync(victim.Metrics))
@@ -166,7 +168,13 @@ sealed class CrashingOperator : IAsyncDisposable
         string[] arguments =
         [
             Path.Combine(Repository.Root, directory, "store-operator.dll"),
-            .. container.GetProperty("args").EnumerateArray().Select(flag => flag.GetString()!),
+            .. container
+                .GetProperty("args")
+                .EnumerateArray()
+                .Select(flag => flag.GetString()!)
+                .Where(flag => !flag.StartsWith("--workers=", StringComparison.Ordinal)),
+            // A concurrent write for another cluster would kill the process before a step has been counted.
+            "--workers=1",
             $"--metrics-port={metrics}",
             $"--health-port={Ports.Allocate()}",
         ];
