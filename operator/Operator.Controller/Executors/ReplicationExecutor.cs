@@ -27,7 +27,7 @@ sealed class ReplicationExecutor(ReplicationObserver observer)
         return await (
             step switch
             {
-                RemoveLink => client.CancelAsync(WholeCluster, remove: true),
+                RemoveLink => client.CancelAsync(WholeCluster, remove: true, force: true),
                 PromoteStandby promote => client.PromoteAsync(
                     WholeCluster,
                     promote.AllowsFailover,

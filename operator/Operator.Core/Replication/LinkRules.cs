@@ -19,14 +19,23 @@ static class LinkRules
             ? new RemoveLink()
             : CheckStartable(diagnosis.View);
 
-    /// <summary>Declines a restart after which the members would not start, or could not reach the primary.</summary>
+    /// <summary>
+    /// Declines a restart after which the members would not start, or would lose contact with a running site.
+    /// </summary>
     public static Decision.Decline? CheckStartable(ClusterView view) =>
-        view.Spec.Replication?.Sites is null && !view.IsPrimary
-            ? new Decision.Decline(
+        view switch
+        {
+            { Spec.Replication.Sites: not null } => view.Observed<ReplicationObservation>()?.SecretError,
+            { IsPrimary: false } => new(
                 ReplicationReasons.SitesRequired,
                 "the cluster is not the primary; restore spec.replication.sites, and promote it before you remove them"
-            )
-            : view.Observed<ReplicationObservation>()?.SecretError;
+            ),
+            { Replication.Link: { Problem: null } } => new(
+                ReplicationReasons.SitesRequired,
+                "the other sites are still running; delete them, or restore spec.replication.sites"
+            ),
+            _ => null,
+        };
 
     /// <summary>
     /// Replaces the data of a cluster that cannot follow the primary. A request that is left in the spec cannot apply

@@ -114,4 +114,5 @@ public enum LinkProblemKind
     IncompatibleVersion,
     InsufficientMemory,
     InsufficientDisk,
+    DuplicateSite,
 }

@@ -59,6 +59,10 @@ public sealed class KubernetesStandbyTests
         Assert.Equal(["kept"], await ListKeysAsync(West));
 
         await pair.PatchAsync(East, "replication: null");
+        await pair.UntilAsync(East, "the rejection", status =>
+            StoreClusterFixture.Reason(status, "Stalled") == "SitesRequired"
+        );
+        await Kubectl.RunAsync("delete", "storecluster", West, "-n", Namespace, "--wait=false");
         await pair.UntilAsync(East, "the detachment", status =>
             StoreClusterFixture.Ready(status) && !status.GetProperty("replication").TryGetProperty("stage", out _)
         );

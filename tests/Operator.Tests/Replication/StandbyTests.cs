@@ -1,6 +1,7 @@
 using System.Text;
 using k8s.Models;
 using Operator.Api;
+using Operator.Core;
 using Operator.Core.Auth;
 using Operator.Core.Model;
 using Operator.Core.Replication;
@@ -41,6 +42,30 @@ public sealed class StandbyTests
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
         site.State = Site.Primary(1) with { Role = StoreRole.Waiting };
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
+    }
+
+    [Fact]
+    public void A_primary_keeps_its_sites_while_they_are_running()
+    {
+        var site = new Site(Site.Primary());
+        var pods = site.World.View().Pods;
+        site.World.Spec(spec => spec with { Replication = null });
+        Assert.True(IsBlocked());
+
+        site.ChangeLink(link => link with { Problem = new(LinkProblemKind.SourceUnreachable, "deleted") });
+        Assert.False(IsBlocked());
+
+        bool IsBlocked() =>
+            Planner
+                .Decide(
+                    Planner.Diagnose(
+                        site.World.View().With(new ReplicationObservation(site.State)) with
+                        {
+                            Pods = pods,
+                        }
+                    )
+                )
+                .Blocked.Any(blocked => blocked.Reason == ReplicationReasons.SitesRequired);
     }
 
     [Theory]
