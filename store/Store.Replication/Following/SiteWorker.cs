@@ -10,6 +10,7 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
     const long CallbackIntervalMs = 10_000;
 
     readonly Verifier verifier = new(target);
+    long callbackDueMs;
 
     private protected override IChangeSource SourceOf(LinkState link) => sites[link.Progress.SourceSite];
 
@@ -70,18 +71,24 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
         using var comparisons = verifier.Start(source, Lineage.IdentityOf(primary), writer, canceled);
         if (action == LinkAction.VerifyAndFollow)
             await comparisons.CompareNowAsync();
-        var (callback, checkedMs) = (primary.Callback, Target.Now.MonotonicMs);
+        var isListed = primary.Callback is not null;
         await stream.FollowAsync(afterPull: async () =>
         {
             await comparisons.ContinueAsync();
-            // Until the primary has reached this cluster, it may be the duplicate of a standby that is down.
-            if (callback is not null || Target.Now.MonotonicMs - checkedMs < CallbackIntervalMs)
-                return;
-            var request = new DescribeRequest { Caller = SiteExchange.Describe(Target.View, Target.Now.WallMs) };
-            (callback, checkedMs) = ((await source.DescribeAsync(request, canceled)).Callback, Target.Now.MonotonicMs);
-            if (callback?.OtherCluster is not null)
-                throw ReplicationException.Outdated("the primary reaches another cluster under this site's name");
+            if (!isListed && Target.Now.MonotonicMs >= callbackDueMs)
+                isListed = await RequestCallbackAsync(source, canceled);
         });
+    }
+
+    /// <summary>Until the primary has reached this cluster, it may be a duplicate of a standby that is down.</summary>
+    async Task<bool> RequestCallbackAsync(IChangeSource primary, CancellationToken canceled)
+    {
+        callbackDueMs = Target.Now.MonotonicMs + CallbackIntervalMs;
+        var request = new DescribeRequest { Caller = SiteExchange.Describe(Target.View, Target.Now.WallMs) };
+        var callback = (await primary.DescribeAsync(request, canceled)).Callback;
+        if (callback?.OtherCluster is not null)
+            throw ReplicationException.Outdated("the primary reaches another cluster under this site's name");
+        return callback is not null;
     }
 
     (long Revision, uint? Checksum) LatestChecksum()
