@@ -39,7 +39,9 @@ sealed class SiteRunner(
             var stage = isEmpty ? LinkStage.Copying : LinkStage.Monitoring;
             link = LinkState.New(tenant: 0, new Link { Id = join.Link, Stage = stage });
         }
-        table.Save(link.With(changed => (changed.Site, changed.Instance) = (join.Site, join.Link)));
+        // A retried command must not restore an earlier instance, which another site may have found to be replaced.
+        var instance = unchecked(link.Link.Instance + join.Link);
+        table.Save(link.With(changed => (changed.Site, changed.Instance) = (join.Site, instance)));
         table.RemoveSlots(slot => !join.Others.Contains(slot.Site));
         return StoreError.None;
     }

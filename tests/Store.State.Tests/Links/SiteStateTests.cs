@@ -294,6 +294,24 @@ public sealed class SiteStateTests
     }
 
     [Fact]
+    public void An_instance_does_not_recur_when_a_starting_member_repeats_its_command()
+    {
+        List<ulong> instances = [];
+        foreach (var link in new ulong[] { 7, 8, 7 })
+        {
+            a.Run(
+                new()
+                {
+                    Join = new() { Site = "a", Link = link },
+                }
+            );
+            instances.Add(a.State.Instance);
+        }
+
+        Assert.Distinct(instances);
+    }
+
+    [Fact]
     public void A_copy_of_the_disks_cannot_run_as_another_site() =>
         Assert.Equal(StoreError.LinkBusy, a.Run(new() { Join = new() { Site = "b" } }));
 
