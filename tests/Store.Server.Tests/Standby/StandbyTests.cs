@@ -126,7 +126,7 @@ public sealed class StandbyTests
 
         await a.StartAsync("--site-startup-timeout=1s");
 
-        await a.Member.WaitForLogAsync("although another site has not responded");
+        await a.Member.WaitForLogAsync("without contact with every site");
         await a.Root.PutAsync("key");
         await a.UntilProblemAsync(ProblemReason.SourceUnreachable);
         Assert.Equal(1, await a.MetricAsync("""blocked{reason="SourceUnreachable",tenant=""}"""));
