@@ -49,6 +49,9 @@ sealed class SpecWalk : IWalk
     /// </summary>
     bool volumesLeft;
 
+    /// <summary>Whether the cluster has been deleted, and has not been seen with a quorum since.</summary>
+    bool isStopped;
+
     public SpecWalk(int seed)
     {
         random = new Random(seed);
@@ -173,6 +176,7 @@ sealed class SpecWalk : IWalk
         Log($"kubectl delete storecluster {Scenario.Cluster}");
         simulation.Delete("storeclusters", Scenario.Cluster);
         simulation.Safety.RecordDeletion();
+        isStopped = true;
         simulation.Run(TimeSpan.FromSeconds(random.Next(30)));
         spec = null;
         volumesLeft = random.Next(2) == 0;
@@ -321,6 +325,7 @@ sealed class SpecWalk : IWalk
                 $"the operator waits indefinitely: {simulation.Describe(Scenario.Cluster)}"
             );
         } while (IsWaiting(spec));
+        isStopped &= !simulation.Safety.ActiveGroups.Any(group => group.HasQuorum);
         simulation.Writes.CrashAt = null;
         Log(
             string.Create(
@@ -424,10 +429,7 @@ sealed class SpecWalk : IWalk
                 $"a new cluster with this spec does not become ready, but this one reports {ready.Status}"
                     + $" {ready.Reason}: {ready.Message}"
             );
-            // A single-member cluster is expected to be unavailable during a restart.
-            Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>
-                Assert.True(group.HasQuorum, "the cluster lost quorum")
-            );
+            AssertQuorum();
             return;
         }
 
@@ -443,6 +445,17 @@ sealed class SpecWalk : IWalk
         if (cluster.Status.Tls?.ClientRotation is { Phase: RotationStatus.WaitingForClients } rotation)
             ConfirmRotation(rotation);
         CrashTests.AssertSameState(fresh.State, WorldState.WithoutHistory(simulation), "compared with a new cluster");
+    }
+
+    void AssertQuorum()
+    {
+        // A recreated StoreCluster has no earlier spec to roll back to, so no member can start without its image.
+        if (isStopped && IsImageMissing())
+            return;
+        // A single-member cluster is expected to be unavailable during a restart.
+        Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>
+            Assert.True(group.HasQuorum, $"the cluster lost quorum: {simulation.Describe(Scenario.Cluster)}")
+        );
     }
 
     /// <summary>Ends the overlap of two client CAs, which would otherwise last for months, as a user does.</summary>
@@ -489,9 +502,7 @@ sealed class SpecWalk : IWalk
             externalCertificates.ActiveFault!,
             Condition(cluster, ConditionTypes.CertificatesReady)
         );
-        Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>
-            Assert.True(group.HasQuorum, "the cluster lost quorum")
-        );
+        AssertQuorum();
         if (condition.Status == "True" && fault.Reason == "CertificatePending")
             return false;
         // The spec also refers to another missing Secret, which is reported first.

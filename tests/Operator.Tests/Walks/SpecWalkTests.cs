@@ -25,6 +25,7 @@ public sealed class SpecWalkTests
                     507793836,
                     333515425,
                     333515434,
+                    570293830,
                 ]
             ),
             steps: 8,
