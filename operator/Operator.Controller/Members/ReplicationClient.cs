@@ -131,7 +131,8 @@ sealed class ReplicationClient(MemberSession member)
             ? null
             : new(
                 Enum.GetValues<LinkProblemKind>().FirstOrDefault(kind => $"{kind}" == $"{problem.Reason}"),
-                BoundedText.Truncate(problem.Message)
+                BoundedText.Truncate(problem.Message),
+                problem.IsIsolated
             );
 
     static StoreRole Read(ClusterRole role) => Convert<StoreRole>(role);

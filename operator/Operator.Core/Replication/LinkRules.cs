@@ -13,7 +13,8 @@ static class LinkRules
         diagnosis.View
             is {
                 Spec.Replication: null or { Sites: null },
-                Replication: { Link: not null, Role: StoreRole.Primary or StoreRole.Waiting, Obstacle: null }
+                Replication:
+                { Link.Problem.IsIsolated: true, Role: StoreRole.Primary or StoreRole.Waiting, Obstacle: null }
             } view
         && !view.Pods.All(pod => ReplicationFeature.HasSites(pod.Spec))
             ? new RemoveLink()
@@ -30,9 +31,9 @@ static class LinkRules
                 ReplicationReasons.SitesRequired,
                 "the cluster is not the primary; restore spec.replication.sites, and promote it before you remove them"
             ),
-            { Replication.Link: { Problem: null } } => new(
+            { Replication.Link: { Problem: not { IsIsolated: true } } } => new(
                 ReplicationReasons.SitesRequired,
-                "the other sites are still running; delete them, or restore spec.replication.sites"
+                "another site is still running; delete it, or restore spec.replication.sites"
             ),
             _ => null,
         };

@@ -99,7 +99,8 @@ public enum LinkGoal
     CancelMove,
 }
 
-public sealed record LinkProblem(LinkProblemKind Kind, string Message);
+/// <param name="IsIsolated">Whether no other site has responded, not even to reject the cluster.</param>
+public sealed record LinkProblem(LinkProblemKind Kind, string Message, bool IsIsolated = false);
 
 public enum LinkProblemKind
 {

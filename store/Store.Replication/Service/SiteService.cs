@@ -72,11 +72,9 @@ public sealed class SiteService(
         if (
             request is { Tenant: "", Remove: true, Force: false }
             && await SurveyAsync(call, evenIfPrimary: true) is ({ Replication.Role: ClusterRole.Primary }, var survey)
-            && survey.Contacts.FirstOrDefault(contact => contact.IsRunning) is { } running
+            && survey.RunningSite is { } running
         )
-            return Rejected(
-                $"site {running.Site} is still running; stop it permanently before you detach this cluster"
-            );
+            return Rejected($"site {running} is still running; stop it permanently before you detach this cluster");
         return await links.ProposeAsync(
             new()
             {

@@ -19,7 +19,12 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
     public IEnumerable<SourceInfo> States => Contacts.Select(contact => contact.State).OfType<SourceInfo>();
 
     /// <summary>Why a site has not responded, or <c>null</c> if all have.</summary>
-    public Problem? Failure =>
+    public Problem? Failure => FirstProblem is { } problem ? new(problem) { IsIsolated = RunningSite is null } : null;
+
+    /// <summary>The name of a site that is running, or <c>null</c> if none is.</summary>
+    public string? RunningSite => Contacts.FirstOrDefault(contact => contact.IsRunning)?.Site;
+
+    Problem? FirstProblem =>
         Contacts.Count > 0
             ? Contacts.Select(contact => contact.Problem).FirstOrDefault(problem => problem is not null)
             : Problems.Of(

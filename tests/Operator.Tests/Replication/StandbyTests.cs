@@ -11,6 +11,8 @@ namespace Operator.Tests;
 
 public sealed class StandbyTests
 {
+    static readonly LinkProblem Isolated = new(LinkProblemKind.SourceUnreachable, "deleted", IsIsolated: true);
+
     static readonly ReplicationState Empty = new(StoreRole.Waiting) { Revision = 1, Link = new(LinkPhase.Copying) };
 
     [Fact]
@@ -39,8 +41,11 @@ public sealed class StandbyTests
         Assert.Null(plan.Step);
         Assert.Contains(plan.Blocked, blocked => blocked.Reason == ReplicationReasons.SitesRequired);
         site.State = Site.Primary(1);
+        Assert.Null(site.Reconcile().Step);
+        site.ChangeLink(link => link with { Problem = Isolated });
+        var isolated = site.State;
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
-        site.State = Site.Primary(1) with { Role = StoreRole.Waiting };
+        site.State = isolated with { Role = StoreRole.Waiting };
         Assert.IsType<RemoveLink>(site.Reconcile().Step);
     }
 
@@ -52,7 +57,13 @@ public sealed class StandbyTests
         site.World.Spec(spec => spec with { Replication = null });
         Assert.True(IsBlocked());
 
-        site.ChangeLink(link => link with { Problem = new(LinkProblemKind.SourceUnreachable, "deleted") });
+        foreach (var kind in Enum.GetValues<LinkProblemKind>())
+        {
+            site.ChangeLink(link => link with { Problem = new(kind, "one site responds") });
+            Assert.True(IsBlocked());
+        }
+
+        site.ChangeLink(link => link with { Problem = Isolated });
         Assert.False(IsBlocked());
 
         bool IsBlocked() =>
