@@ -92,7 +92,7 @@ public sealed class OtherSites(IReadOnlyDictionary<string, IChangeSource> source
             contact.IsRunning
             && target.View.Replication.Epochs is [var origin, ..]
             && await sources[contact.Site].TryReadEpochsAsync(origin.Id, canceled) is { } epochs
-            ? SiteExchange.LearnPromotion(target.View.Replication, epochs)
+            ? SiteExchange.LearnPromotion(target.View.Replication, epochs, target.NewEpoch)
             : null;
     }
 

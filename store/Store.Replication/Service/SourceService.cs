@@ -43,7 +43,7 @@ public sealed class SourceService(
                     + " and its own --site"
             );
         // A promotion applies wherever it has happened, but a duplicate must not move the slot of a standby.
-        await ApplyAsync(SiteExchange.LearnPromotion(node.View.Replication, caller), call);
+        await ApplyAsync(SiteExchange.LearnPromotion(node.View.Replication, caller, target.NewEpoch), call);
         var callback = await callbacks.CheckAsync(caller, call.Aborted);
         if (callback?.OtherCluster is null)
             await ApplyAsync(SiteExchange.Learn(node.View, caller, target.NewEpoch), call);

@@ -61,7 +61,7 @@ static class LinkCommands
             Kind.Unfence => state.Fences.Unfence(link.Unfence),
             Kind.FailOver => state.Epochs.Fork(link.FailOver, index),
             Kind.Join => state.Sites.Join(link.Join),
-            Kind.Supersede => state.Sites.Supersede(link.Supersede.Epochs),
+            Kind.Supersede => state.Sites.Supersede(link.Supersede),
             Kind.Rollback => state.Sites.RollBack(link.Rollback),
             Kind.Restart => state.Epochs.Restart(link.Restart),
             Kind.Retain => state.Sites.Retain(link.Retain),

@@ -57,7 +57,7 @@ public static class SiteExchange
         var own = view.Replication;
         if (own.Cluster is null)
             return null;
-        if (LearnPromotion(own, other) is { } supersede)
+        if (LearnPromotion(own, other, newEpoch) is { } supersede)
             return supersede;
         // A primary and a copy of its disks have the same rank, so the one that the other sites list remains.
         if (
@@ -88,9 +88,12 @@ public static class SiteExchange
     }
 
     /// <summary>Returns the command that records a later promotion, if another site's epochs show one.</summary>
-    public static ReplicationCommand? LearnPromotion(ReplicationView own, SourceInfo other) =>
+    public static ReplicationCommand? LearnPromotion(ReplicationView own, SourceInfo other, Func<Epoch> newEpoch) =>
         LatestEpochs(own, other) is [.., var latest] epochs && Ranks.Outranks(latest, own.Latest)
-            ? new() { Supersede = new() { Epochs = { epochs } } }
+            ? new()
+            {
+                Supersede = new() { Epochs = { epochs }, Next = newEpoch() },
+            }
             : null;
 
     /// <summary>Returns whether a primary lacks a change of its own epoch that another site has.</summary>

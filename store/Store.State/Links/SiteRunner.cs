@@ -18,6 +18,11 @@ sealed class SiteRunner(
 {
     ReplicationView View => table.View;
 
+    /// <summary>Whether the data was restored before it first had sites, and has not forked since.</summary>
+    bool IsRestoredWithoutSites =>
+        View.Epochs is [{ Cause: EpochCause.Restore or EpochCause.Salvage }, ..]
+        && View.Epochs.Where(epoch => epoch.Rank is not null).DistinctBy(epoch => epoch.Rank.ForkId).Count() == 1;
+
     /// <summary>
     /// Creates the cluster's link. Returns <c>NoLeader</c> until the data has an identity, and <c>LinkBusy</c> if it
     /// belongs to another site, such as a copy of the primary's disks.
@@ -47,20 +52,26 @@ sealed class SiteRunner(
     }
 
     /// <summary>Records a later promotion. A primary steps down, and keeps its data.</summary>
-    public StoreError Supersede(IReadOnlyList<Epoch> successor)
+    public StoreError Supersede(DetectedPromotion promotion)
     {
-        if (View.Cluster is not { } link || successor is not [.., var epoch] || !Ranks.Outranks(epoch, View.Latest))
+        var successor = promotion.Epochs;
+        if (View.Cluster is null || successor is not [.., var epoch] || !Ranks.Outranks(epoch, View.Latest))
             return StoreError.None;
+        // The promotion may be that of a retired site. The rules of a repair find out whether it still has a primary.
+        var isRepair = IsRestoredWithoutSites && !Lineage.AreRelated(View.Epochs, successor);
+        if (isRepair && View.OwnsEpoch && promotion.Next is { } next)
+            epochs.Repair(next, EpochCause.Restore);
         table.Change(record =>
         {
             record.Successor.Clear();
             record.Successor.Add(successor);
             record.Fence = null;
         });
-        link = link.WithoutSwitchover($"site {epoch.Site} was promoted in the meantime");
+        var link = View.Cluster.WithoutSwitchover($"site {epoch.Site} was promoted in the meantime");
         // A repaired cluster may be the one that was promoted, so it diverges only from a primary that responds.
         if (
-            View is { IsCopying: false, Epochs: [.., { Rank: not null }] }
+            !isRepair
+            && View is { IsCopying: false, Epochs: [.., { Rank: not null }] }
             && link.Link.Divergence?.Reason != ProblemReason.HashMismatch
             && Lineage.FindDivergence(View.Epochs, epochs.Position, successor) is { } divergence
         )
@@ -99,7 +110,8 @@ sealed class SiteRunner(
 
     /// <summary>
     /// Lets a cluster that was serving without sites continue, with the rank of new data. One that has just been
-    /// repaired gets no rank, so that it waits. A clone of another site's data gets a new identity.
+    /// repaired gets no rank, so that it waits. A clone of another site's data gets a new identity. It ranks below
+    /// the original, but above the primaries that the original had replaced.
     /// </summary>
     void RankServingEpoch(Epoch last, JoinSites join)
     {
@@ -107,9 +119,21 @@ sealed class SiteRunner(
         if (last.Site == join.Site || (isRepair && store.Revision == last.InitialRevision))
             return;
         var isClone = View.Latest is not null;
-        var ranked = isClone ? new Epoch { Id = join.Link } : last.Clone();
+        var ranked = isClone
+            ? new Epoch(last)
+            {
+                Id = join.Link,
+                Number = 0,
+                Cause = EpochCause.Restore,
+            }
+            : last.Clone();
         ranked.Site = join.Site;
-        ranked.Rank = new Rank { ForkTimeMs = join.TimeMs, ForkId = ranked.Id };
+        ranked.Rank = new Rank
+        {
+            ForkRevision = View.Latest?.Rank.ForkRevision ?? 0,
+            ForkTimeMs = join.TimeMs,
+            ForkId = ranked.Id,
+        };
         table.Change(record =>
         {
             record.Epochs[^1] = ranked;

@@ -108,6 +108,33 @@ public sealed class SiteRepairTests
         Assert.True(await b.Root.PutAsync("key") > seen);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_retired_site_does_not_displace_a_cluster_that_was_restored_without_sites(bool wasPrimary)
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        var (retired, kept) = wasPrimary ? (a, b) : (b, a);
+        retired.Kill();
+        if (wasPrimary)
+            await kept.RunAsync("promote --force --yes");
+        await kept.RunAsync("detach --yes");
+        var flags = kept.Member.Environment.ToList();
+        kept.Member.Environment.Clear();
+        await kept.RestoreAsync(await kept.SaveSnapshotAsync());
+        await kept.Root.PutAsync("alone");
+        kept.Kill();
+        flags.ForEach(flag => kept.Member.Environment.Add(flag.Key, flag.Value));
+
+        await Task.WhenAll(kept.StartAsync(), retired.StartAsync());
+
+        await retired.UntilRoleAsync(ClusterRole.Fenced);
+        await kept.UntilRoleAsync(ClusterRole.Primary);
+        await retired.RunAsync("rejoin --allow-unrelated --yes");
+        await retired.UntilFollowingAsync(await kept.Root.PutAsync("together"));
+    }
+
     [Fact]
     public async Task A_restore_at_the_standby_keeps_the_primary_and_a_salvaged_primary_is_not_trusted()
     {

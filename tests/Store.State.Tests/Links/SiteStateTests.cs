@@ -343,7 +343,49 @@ public sealed class SiteStateTests
 
         a.Contact(clone);
 
-        Assert.Equal((ClusterRole.Primary, ClusterRole.Fenced), (a.Own.Role, clone.Own.Role));
+        Assert.Equal((ClusterRole.Primary, ClusterRole.Waiting), (a.Own.Role, clone.Own.Role));
+        Assert.Equal(LinkAction.Diverge, clone.Contact(a).Action);
+    }
+
+    [Fact]
+    public void A_clone_outranks_the_primary_that_its_original_had_replaced()
+    {
+        b.FailOver();
+        var clone = SiteMachine.Primary("c", b.Machine.Restored());
+
+        a.Contact(clone);
+        Assert.Equal((ClusterRole.Fenced, ClusterRole.Primary), (a.Own.Role, clone.Own.Role));
+
+        Assert.Equal(LinkAction.Diverge, clone.Contact(b).Action);
+        Assert.Equal(ClusterRole.Primary, b.Own.Role);
+    }
+
+    [Fact]
+    public void A_clone_takes_over_from_a_retired_standby_and_keeps_its_own_standby()
+    {
+        var clone = SiteMachine.Primary("a", a.Machine.Restored());
+        var standby = clone.AddStandby("c");
+        standby.Contact(b);
+
+        Assert.Equal(LinkAction.EndWait, clone.Contact(b).Action);
+        Assert.Equal(LinkAction.Wait, clone.Plan(new SourceInfo(b.State) { ReachesPrimary = true }).Action);
+        clone.FailOver();
+
+        Assert.Equal(LinkAction.Adopt, standby.Contact(clone).Action);
+        b.Contact(clone);
+        Assert.Equal((ClusterRole.Primary, ClusterRole.Fenced), (clone.Own.Role, b.Own.Role));
+    }
+
+    [Theory]
+    [InlineData(ProblemReason.SourceUnreachable, true)]
+    [InlineData(ProblemReason.AccessDenied, false)]
+    public void A_cluster_is_isolated_only_if_no_site_is_running(ProblemReason second, bool isIsolated)
+    {
+        var down = new SiteContact("b", State: null, new() { Reason = ProblemReason.SourceUnreachable });
+
+        var survey = new SiteSurvey([down, new("c", State: null, new() { Reason = second })]);
+
+        Assert.Equal(isIsolated, survey.Failure?.IsIsolated);
     }
 
     [Fact]
