@@ -5,7 +5,7 @@ namespace Store.Simulation.Tests;
 /// <summary>Simulates replication between two clusters.</summary>
 public sealed class PairTests
 {
-    static readonly int[] Regressions = [694240383, 179479140, 489210991, 388995252, 316834211];
+    static readonly int[] Regressions = [694240383, 179479140, 489210991, 388995252, 316834211, 641898683];
 
     [Theory]
     [InlineData(PairScenario.Switchover)]

@@ -45,8 +45,8 @@ sealed class LeaderDuties
         this.integrity = integrity;
         this.revisionTimes = revisionTimes;
         var leaseClock = new LeaseClock(options.TickMilliseconds);
-        leases = new LeaderLeases(leaseClock, clock, state, proposer);
         expiry = new LeaseExpiry(leaseClock, clock, state, proposer);
+        leases = new LeaderLeases(leaseClock, expiry, clock, state, proposer);
         slices = new SliceProposer(clock, state, proposer);
         metadata = new ClusterMetadataUpdater(options, clock, proposer);
     }

@@ -10,7 +10,13 @@ namespace Store.State.Replicas;
 /// Keeps the leader's <see cref="LeaseClock"/> in step with the replicated leases. It also renews leases and
 /// checkpoints their remaining TTLs.
 /// </summary>
-sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, LeaderProposer proposer)
+sealed class LeaderLeases(
+    LeaseClock leases,
+    LeaseExpiry expiry,
+    TickClock clock,
+    LocalState state,
+    LeaderProposer proposer
+)
 {
     const int CheckpointsPerCommand = 1_000;
 
@@ -67,7 +73,7 @@ sealed class LeaderLeases(LeaseClock leases, TickClock clock, LocalState state, 
     {
         if (FindAndLoad(id, out var error) is not { } lease)
             return new LeaseRenewal(error, TtlSeconds: 0);
-        if (leases.IsExpired(id, clock.Now))
+        if (leases.IsExpired(id, clock.Now) || expiry.IsRevoking(id))
             return Pending with { Error = StoreError.Timeout };
         if (leases.Renew(id, clock.Now) || ttlResets.GetValueOrDefault(id) == NotProposed)
         {

@@ -23,6 +23,8 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     /// <summary>The tickets of the revocations that wait for a sliced command. Each is the ID of its lease.</summary>
     readonly SortedSet<ulong> locked = [];
 
+    readonly HashSet<LeaseId> batchLeases = [];
+
     /// <summary>Whether there may be expired leases whose revocation has not been proposed yet.</summary>
     bool isRunning;
 
@@ -37,6 +39,12 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     /// </summary>
     public static LeaseInfo? FindExpirable(StateMachine machine, LeaseId id) =>
         machine.FindLease(id) is { } lease && machine.LeaseHoldReason(lease) == StoreError.None ? lease : null;
+
+    /// <summary>
+    /// Returns whether the lease's revocation has been proposed but not applied. An earlier entry, such as the end of a
+    /// fence, may have restarted the lease's TTL since, but cannot withdraw the revocation.
+    /// </summary>
+    public bool IsRevoking(LeaseId id) => state.Applied < batchEnd && batchLeases.Contains(id);
 
     public void Reset()
     {
@@ -89,6 +97,7 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
     List<ProposedEntry> TakeRevocations()
     {
         List<ProposedEntry> batch = [];
+        batchLeases.Clear();
         for (var cost = 0; cost < MaxBatchCost && leases.TakeExpired(clock.Now) is { } id; cost++)
         {
             if (FindExpirable(state.Machine, id) is not { } lease)
@@ -97,6 +106,7 @@ sealed class LeaseExpiry(LeaseClock leases, TickClock clock, LocalState state, L
                 continue;
             }
             batch.Add(proposer.Encode(new Command { LeaseRevoke = new() { ID = id.Value } }));
+            batchLeases.Add(id);
             cost += lease.KeyCount;
         }
         return batch;
