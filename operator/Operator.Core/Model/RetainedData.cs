@@ -95,7 +95,7 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
     public static bool IsOrphan(ClusterView view, IKubernetesObject<V1ObjectMeta> child) =>
         child.Metadata is { DeletionTimestamp: null, OwnerReferences: null or { Count: 0 } }
         && child.GetLabel(Labels.Cluster) == view.Name
-        && child.GetAnnotation(Annotations.ClusterToken) is { } token
+        && TokenOf(child) is { } token
         && child switch
         {
             V1StatefulSet => token == (view.Status.ClusterToken ?? TokenOf(view)),
@@ -103,4 +103,11 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
                 || view.Claims.Any(claim => VolumeIdentity.Of(claim)?.Token == token),
             _ => true,
         };
+
+    /// <summary>A StatefulSet without annotations still has the token in its immutable PVC template.</summary>
+    static string? TokenOf(IKubernetesObject<V1ObjectMeta> child) =>
+        child.GetAnnotation(Annotations.ClusterToken)
+        ?? (child as V1StatefulSet)
+            ?.Spec?.VolumeClaimTemplates?.FirstOrDefault()
+            ?.GetAnnotation(Annotations.ClusterToken);
 }

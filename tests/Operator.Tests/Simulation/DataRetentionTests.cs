@@ -232,6 +232,25 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    public void StatefulSets_without_annotations_are_adopted_after_a_Velero_restore()
+    {
+        using var simulation = new Simulation();
+        ApplyAndSettle(simulation, 3);
+        foreach (var set in simulation.Table.List("statefulsets"))
+        {
+            var stripped = set.DeepClone().AsObject();
+            stripped["metadata"]!.AsObject().Remove("annotations");
+            simulation.Table.Put("statefulsets", stripped);
+        }
+
+        simulation.Safety.RecordDisruption();
+        simulation.RestoreWithVelero();
+
+        ApplyAndSettle(simulation, 3);
+        Assert.Single(simulation.Store.Groups);
+    }
+
+    [Fact]
     public void An_orphaned_PodMonitor_is_adopted_by_the_reapplied_StoreCluster()
     {
         using var simulation = new Simulation();

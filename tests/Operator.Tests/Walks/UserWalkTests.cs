@@ -6,7 +6,11 @@ namespace Operator.Tests;
 [AlsoInSoak(Shard.OperatorWalks)]
 public sealed class UserWalkTests
 {
+    static readonly int[] Regressions = [641898614];
+
     [Fact]
     public void Random_user_actions_never_lose_or_hide_data() =>
-        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 2, soakCount: 20), steps: 5, seed => new UserWalk(seed));
+        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 2, soakCount: 20, Regressions), steps: 5, seed => new UserWalk(
+            seed
+        ));
 }
