@@ -39,6 +39,28 @@ public sealed class KubeadmStoryTests(ITestOutputHelper output)
             await cluster.VerifyAsync(MigratingCluster.Etcd);
         });
 
+    [Fact]
+    [Soak(Shard.KubeadmImage)]
+    public Task The_checks_wait_until_the_kubelet_retries_a_mirror_pod() =>
+        MigratingCluster.UseAsync(output, async cluster =>
+        {
+            const string Label = "kubectl label namespace kube-system pod-security.kubernetes.io/enforce";
+            await cluster.First.RunAsync($"{Label}=baseline");
+            using var checks = cluster.First.Start($"{cluster.Migrate} --dry-run 2>&1");
+
+            List<string> lines = [];
+            var notices = 0;
+            while (await checks.ReadLineAsync() is { } line)
+            {
+                lines.Add(line);
+                if (line.Contains("[wait] waiting for the mirror pod", StringComparison.Ordinal) && ++notices == 2)
+                    await cluster.First.RunAsync($"{Label}-");
+            }
+
+            Assert.True(notices >= 2, string.Join('\n', lines));
+            Assert.Contains("passed all checks", lines[^1]);
+        });
+
     static async Task RejectBadInputAsync(MigratingCluster cluster)
     {
         var host = cluster.First;

@@ -127,10 +127,10 @@ sealed class KubeadmMigration(
         try
         {
             var bridge = await node.StartBridgeAsync(node.IsFirst ? node.New : Rejoin.ExpectedManifest(node));
+            // The kubelet retries a mirror pod only when it next syncs the pod, which can take 90 seconds.
             await node.Progress.WaitAsync(
                 $"the mirror pod of {bridge.Name}, which an admission policy may reject (see the kubelet's log)",
-                () => node.ControlPlane.HasMirrorPodAsync(TemporaryPod.BridgeName, bridge.Id, node.New),
-                ResponseTimeout
+                () => node.ControlPlane.HasMirrorPodAsync(TemporaryPod.BridgeName, bridge.Id, node.New)
             );
         }
         catch
