@@ -41,14 +41,18 @@ sealed class StandbyBenchmark(Options options, Action<string, Goal, double> repo
         var (loaded, with, without) = (new List<Round>(), new List<Round>(), new List<Round>());
         for (var round = 0; round < 2 * options.Rounds; round++)
         {
-            var loading = Task.Run(() => Load(primary, rate), cancellationToken);
-            await MeasureLagAsync(primary, standby, $"/lag{round}", loading, lag, cancellationToken);
-            loaded.Add(await loading);
             var both = await Task.WhenAll(
                 new[] { primary, alone }.Select(each => Task.Run(() => Load(each, rate / 2), cancellationToken))
             );
             with.Add(both[0]);
             without.Add(both[1]);
+        }
+        // These rounds load only the primary. Their flushes and compactions must not count as the standby's cost.
+        for (var round = 0; round < 2 * options.Rounds; round++)
+        {
+            var loading = Task.Run(() => Load(primary, rate), cancellationToken);
+            await MeasureLagAsync(primary, standby, $"/lag{round}", loading, lag, cancellationToken);
+            loaded.Add(await loading);
         }
         var achieved = loaded.Average(round => round.Load.PerSecond);
         report(
