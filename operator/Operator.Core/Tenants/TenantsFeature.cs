@@ -40,7 +40,7 @@ sealed class TenantsFeature : Feature
                 Overcommitted = observed.CommittedBytes > observed.ClusterQuotaBytes ? true : null,
                 SettingsManaged = view.Spec.Tenants is not null || TenantRules.HasPendingSettings(view) ? true : null,
             }
-            : view.Status.Tenants ?? new TenantsStatus();
+            : LastKnown(view);
         var isRelevant =
             view.Spec.Tenants is not null
             || (view.Spec.IsAuthRequested && status is { Count: > 0 } or { SettingsManaged: true });
@@ -55,6 +55,10 @@ sealed class TenantsFeature : Feature
             DataStore = DataStoreSecret.Report(view),
         };
     }
+
+    /// <summary>Without spec.auth, tenants are not observed, so old figures would never be refreshed.</summary>
+    static TenantsStatus LastKnown(ClusterView view) =>
+        view.Status.Tenants is { } last && (view.Spec.IsAuthRequested || last.Count > 0) ? last : new();
 
     static ConditionValue Readiness(ClusterView view)
     {

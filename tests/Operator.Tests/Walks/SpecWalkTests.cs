@@ -26,6 +26,7 @@ public sealed class SpecWalkTests
                     333515425,
                     333515434,
                     570293830,
+                    880756851,
                 ]
             ),
             steps: 8,
