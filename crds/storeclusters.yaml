@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "5b56cd1d8636196e"
+    storecluster.io/schema-hash: "0b34ca1d223b2bea"
 spec:
   group: storecluster.io
   names:
@@ -5626,6 +5626,9 @@ spec:
                     promotable:
                       type: boolean
                       description: Whether a failover to this cluster would work. Absent on the primary.
+                    sitesRequired:
+                      type: boolean
+                      description: Whether spec.replication.sites must stay. Only a primary to which no other site responds can do without it.
                     primarySite:
                       type: string
                       description: The site that was last promoted.

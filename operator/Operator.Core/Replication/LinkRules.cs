@@ -27,16 +27,22 @@ static class LinkRules
         view switch
         {
             { Spec.Replication.Sites: not null } => view.Observed<ReplicationObservation>()?.SecretError,
-            { IsPrimary: false } => new(
+            { IsPrimary: false } or { Replication.Link: { Problem: not { IsIsolated: true } } } => new(
                 ReplicationReasons.SitesRequired,
-                "the cluster is not the primary; restore spec.replication.sites, and promote it before you remove them"
-            ),
-            { Replication.Link: { Problem: not { IsIsolated: true } } } => new(
-                ReplicationReasons.SitesRequired,
-                "another site is still running; delete it, or restore spec.replication.sites"
+                SitesRequiredMessage(view.IsPrimary)
             ),
             _ => null,
         };
+
+    /// <summary>Returns whether the spec in effect has sites that are not known to be removable.</summary>
+    public static bool RequiresSites(ClusterView view) =>
+        view.Spec.Replication?.Sites is not null
+        && view.Replication is not { Role: StoreRole.Primary, Link.Problem.IsIsolated: true };
+
+    public static string SitesRequiredMessage(bool isPrimary) =>
+        isPrimary
+            ? "another site may still be running; delete it, or restore spec.replication.sites"
+            : "the cluster is not the primary; restore spec.replication.sites, and promote it before you remove them";
 
     /// <summary>
     /// Replaces the data of a cluster that cannot follow the primary. A request that is left in the spec cannot apply

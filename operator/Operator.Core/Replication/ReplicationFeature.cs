@@ -16,6 +16,15 @@ sealed class ReplicationFeature : Feature
         pod?.Containers?.SelectMany(container => container.Args ?? [])
             .Any(flag => flag.StartsWith(SitesFlag, StringComparison.Ordinal)) == true;
 
+    /// <summary>
+    /// Keeps the spec with the sites in effect. Declining restarts would not be enough: a member that is added or
+    /// repaired would start without the sites, reach none of them, and report that the cluster can be detached.
+    /// </summary>
+    public override IEnumerable<string?> Validate(StoreCluster cluster) =>
+        cluster is { Spec.Replication: null or { Sites: null }, Status.Replication.SitesRequired: true }
+            ? [LinkRules.SitesRequiredMessage(cluster.IsPrimary)]
+            : [];
+
     public override void ConfigureTemplate(PodBuilder pod)
     {
         if (pod.Cluster.Spec.Replication is not { } spec)
@@ -61,6 +70,7 @@ sealed class ReplicationFeature : Feature
                 ? report with
                 {
                     Message = ReplicationReadyCondition.Evaluate(diagnosis.View)?.Message,
+                    SitesRequired = report.Stage is not null && LinkRules.RequiresSites(diagnosis.View) ? true : null,
                 }
                 : null,
         };

@@ -21,7 +21,12 @@ public static class StandbyReport
             return view.AwaitsData ? before ?? new StandbyStatus { Role = StandbyStatus.Waiting } : before;
         if (state is { Role: StoreRole.Primary, Link: null, Epoch: 0 })
             return null;
-        var current = Describe(state) with { ObservedAt = before?.ObservedAt, Message = before?.Message };
+        var current = Describe(state) with
+        {
+            ObservedAt = before?.ObservedAt,
+            Message = before?.Message,
+            SitesRequired = before?.SitesRequired,
+        };
         if (before is null)
             return current with { ObservedAt = view.ObservedAt };
         // Each status write triggers another reconcile, so values that change constantly are throttled.

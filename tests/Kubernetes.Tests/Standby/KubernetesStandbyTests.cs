@@ -60,8 +60,12 @@ public sealed class KubernetesStandbyTests
 
         await pair.PatchAsync(East, "replication: null");
         await pair.UntilAsync(East, "the rejection", status =>
-            StoreClusterFixture.Reason(status, "Stalled") == "SitesRequired"
+            StoreClusterFixture.Reason(status, "Stalled") == "InvalidSpec"
         );
+        await Kubectl.RunAsync("delete", "statefulset", $"{East}-1", "-n", Namespace, "--cascade=foreground");
+        await Kubectl.RunAsync("wait", "--for=create", $"statefulset/{East}-1", "-n", Namespace, "--timeout=2m");
+        var recreated = await Kubectl.RunAsync("get", "statefulset", $"{East}-1", "-n", Namespace, "-o", "yaml");
+        Assert.Contains("--sites=", recreated, StringComparison.Ordinal);
         await Kubectl.RunAsync("delete", "storecluster", West, "-n", Namespace, "--wait=false");
         await pair.UntilAsync(East, "the detachment", status =>
             StoreClusterFixture.Ready(status) && !status.GetProperty("replication").TryGetProperty("stage", out _)

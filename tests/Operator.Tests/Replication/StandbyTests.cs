@@ -3,6 +3,7 @@ using k8s.Models;
 using Operator.Api;
 using Operator.Core;
 using Operator.Core.Auth;
+using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 using Operator.Core.Replication;
 using Xunit;
@@ -77,6 +78,29 @@ public sealed class StandbyTests
                     )
                 )
                 .Blocked.Any(blocked => blocked.Reason == ReplicationReasons.SitesRequired);
+    }
+
+    [Fact]
+    public void The_sites_stay_in_effect_until_the_cluster_is_observed_as_an_isolated_primary()
+    {
+        var isolated = Site.Primary() with { Link = new(LinkPhase.Monitoring) { Problem = Isolated } };
+        Assert.True(KeepsSitesAfter(Site.Primary()));
+        Assert.True(KeepsSitesAfter(isolated with { Role = StoreRole.Standby }));
+        Assert.True(KeepsSitesAfter(isolated, null));
+        Assert.False(KeepsSitesAfter(Site.Primary(), isolated));
+        Assert.False(KeepsSitesAfter(Site.Primary(1) with { Link = null }, null));
+
+        static bool KeepsSitesAfter(params ReplicationState?[] observations)
+        {
+            var site = new Site(null);
+            foreach (var state in observations)
+            {
+                site.State = state;
+                site.Reconcile();
+            }
+            var edited = site.World.Revision(site.World).Spec(spec => spec with { Replication = null });
+            return AcceptedSpec.Resolve(edited.View()).Spec.Replication is not null;
+        }
     }
 
     [Theory]
