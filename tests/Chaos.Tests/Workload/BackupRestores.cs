@@ -85,8 +85,16 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
             let backedUp = History
                 .Calls.Where(call => call.End < period.Start)
                 .Max(call => (call.Response as BackupsResponse)?.LastIncremental?.Revision)
-            select (backedUp ?? first, NewestAt(period.End, writes)),
+            select (backedUp ?? first, FirstRecoverableFrom(NewestAt(period.End, writes))),
         ];
+
+    /// <summary>Changes after a gap cannot be restored until an agent has taken the next full backup.</summary>
+    long FirstRecoverableFrom(long revision) =>
+        History
+            .Calls.Select(call => (call.Response as BackupsResponse)?.RecoverableRevision)
+            .Where(recoverable => recoverable >= revision)
+            .Min()
+        ?? revision;
 
     /// <summary>Restores to a target, which must select a revision within the bounds.</summary>
     async Task RestoreAsync(string target, long oldest, long newest)
