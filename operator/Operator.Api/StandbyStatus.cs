@@ -33,8 +33,8 @@ public sealed record StandbyStatus
     [Doc("Whether a failover to this cluster would work. Absent on the primary.")]
     public bool? Promotable { get; init; }
 
-    [Doc("Whether spec.replication.sites must stay. Only a primary to which no other site responds can do without it.")]
-    public bool? SitesRequired { get; init; }
+    [Doc("Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.")]
+    public bool? Detachable { get; init; }
 
     [Doc("The site that was last promoted.")]
     public string? PrimarySite { get; init; }

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0b34ca1d223b2bea"
+    storecluster.io/schema-hash: "1a225dc85b46d8a6"
 spec:
   group: storecluster.io
   names:
@@ -5626,9 +5626,9 @@ spec:
                     promotable:
                       type: boolean
                       description: Whether a failover to this cluster would work. Absent on the primary.
-                    sitesRequired:
+                    detachable:
                       type: boolean
-                      description: Whether spec.replication.sites must stay. Only a primary to which no other site responds can do without it.
+                      description: Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.
                     primarySite:
                       type: string
                       description: The site that was last promoted.

@@ -34,10 +34,11 @@ static class LinkRules
             _ => null,
         };
 
-    /// <summary>Returns whether the spec in effect has sites that are not known to be removable.</summary>
-    public static bool RequiresSites(ClusterView view) =>
-        view.Spec.Replication?.Sites is not null
-        && view.Replication is not { Role: StoreRole.Primary, Link.Problem.IsIsolated: true };
+    /// <summary>Returns whether the sites can be removed, or <c>null</c> if the spec in effect has none.</summary>
+    public static bool? IsDetachable(ClusterView view) =>
+        view.Spec.Replication?.Sites is null
+            ? null
+            : view.Replication is { Role: StoreRole.Primary, Link.Problem.IsIsolated: true };
 
     public static string SitesRequiredMessage(bool isPrimary) =>
         isPrimary

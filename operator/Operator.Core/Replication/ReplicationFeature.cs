@@ -17,11 +17,13 @@ sealed class ReplicationFeature : Feature
             .Any(flag => flag.StartsWith(SitesFlag, StringComparison.Ordinal)) == true;
 
     /// <summary>
-    /// Keeps the spec with the sites in effect. Declining restarts would not be enough: a member that is added or
-    /// repaired would start without the sites, reach none of them, and report that the cluster can be detached.
+    /// Keeps the spec with the sites in effect until the cluster has been observed as detachable after the edit.
+    /// Declining restarts would not be enough: a member that is added or repaired would start without the sites, reach
+    /// none of them, and report that the cluster is isolated.
     /// </summary>
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
-        cluster is { Spec.Replication: null or { Sites: null }, Status.Replication.SitesRequired: true }
+        cluster is { Spec.Replication: null or { Sites: null }, Status.Replication.Detachable: { } detachable }
+        && !(detachable && cluster.Status.ObservedGeneration == cluster.Metadata.Generation)
             ? [LinkRules.SitesRequiredMessage(cluster.IsPrimary)]
             : [];
 
@@ -70,7 +72,7 @@ sealed class ReplicationFeature : Feature
                 ? report with
                 {
                     Message = ReplicationReadyCondition.Evaluate(diagnosis.View)?.Message,
-                    SitesRequired = report.Stage is not null && LinkRules.RequiresSites(diagnosis.View) ? true : null,
+                    Detachable = report.Stage is null ? null : LinkRules.IsDetachable(diagnosis.View),
                 }
                 : null,
         };

@@ -25,7 +25,7 @@ public static class StandbyReport
         {
             ObservedAt = before?.ObservedAt,
             Message = before?.Message,
-            SitesRequired = before?.SitesRequired,
+            Detachable = before?.Detachable,
         };
         if (before is null)
             return current with { ObservedAt = view.ObservedAt };

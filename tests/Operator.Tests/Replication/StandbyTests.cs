@@ -6,6 +6,7 @@ using Operator.Core.Auth;
 using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 using Operator.Core.Replication;
+using Operator.Core.Status;
 using Xunit;
 
 namespace Operator.Tests;
@@ -101,6 +102,22 @@ public sealed class StandbyTests
             var edited = site.World.Revision(site.World).Spec(spec => spec with { Replication = null });
             return AcceptedSpec.Resolve(edited.View()).Spec.Replication is not null;
         }
+    }
+
+    [Fact]
+    public void An_isolation_from_before_the_edit_does_not_allow_the_removal_of_the_sites()
+    {
+        var site = new Site(Site.Primary() with { Link = new(LinkPhase.Monitoring) { Problem = Isolated } });
+        site.Reconcile();
+        site.World.Revision(site.World)
+            .Spec(spec => spec with { Replication = null })
+            .Status(status => status with { ObservedGeneration = status.ObservedGeneration - 1 });
+        var kept = AcceptedSpec.Resolve(site.World.View());
+        Assert.NotNull(kept.Spec.Replication);
+
+        var diagnosis = Planner.Diagnose(kept.With(new ReplicationObservation(site.State)));
+        site.World.Status(_ => StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null));
+        Assert.Null(AcceptedSpec.Resolve(site.World.View()).Spec.Replication);
     }
 
     [Theory]
