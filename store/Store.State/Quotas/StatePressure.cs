@@ -60,16 +60,20 @@ public static class StatePressure
     }
 
     /// <summary>
-    /// Returns the bytes by which a writer may exceed the limit. Tenants' history is about to be trimmed, so it stops
+    /// Returns the bytes by which a writer may exceed a threshold. Tenants' history is about to be trimmed, so it stops
     /// neither root nor a tenant that uses less than half of the average. The result falls as a tenant grows, so that
     /// several small attackers cannot take it from a smaller tenant.
     /// </summary>
     /// <param name="tenant">The writer's tenant, or zero.</param>
-    internal static long ToleranceFor(StateView view, long limit, uint tenant)
+    /// <param name="threshold">
+    /// The usage at which this kind of write is rejected otherwise. All kinds share one ceiling, because the updates of
+    /// tenants could else keep root from adding anything.
+    /// </param>
+    internal static long ToleranceFor(StateView view, long limit, uint tenant, long threshold)
     {
         var own = view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
         var unused = tenant == 0 ? 1 : Math.Max(0, 1 - 2.0 * own * view.HistoryMemory.Count / view.ResidentBytes);
-        return Math.Min(view.HistoryMemory.Values.Sum(), (long)(unused * MaxTolerance(limit)));
+        return Math.Min(view.HistoryMemory.Values.Sum(), (long)(unused * (limit + MaxTolerance(limit) - threshold)));
     }
 
     internal static long MaxTolerance(long limit) => limit / 4;

@@ -144,7 +144,8 @@ public sealed class StateMachine
     /// </summary>
     /// <param name="command">The encoded command.</param>
     /// <param name="tolerance">
-    /// The number of bytes by which the state may exceed <see cref="StateOptions.MaxResidentBytes"/>.
+    /// The number of bytes by which the state may exceed <see cref="StateOptions.MaxResidentBytes"/>. Tenants get half,
+    /// so that the rest remains for root and for small tenants.
     /// </param>
     internal bool WouldExceedMemoryLimit(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
@@ -159,8 +160,10 @@ public sealed class StateMachine
         var tenant = View.Auth.TenantOf(decoded.Username)?.Id ?? 0;
         if (tenant != 0 && StatePressure.OutrunsTrimming(View, limit + tolerance, tenant))
             return true;
-        var used = View.ResidentBytes - Math.Max(tolerance, StatePressure.ToleranceFor(View, limit, tenant));
-        return used >= (growth == Growth.Entries ? StatePressure.MaxEntriesBytes(limit) : limit);
+        var threshold = growth == Growth.Entries ? StatePressure.MaxEntriesBytes(limit) : limit;
+        var granted = tenant == 0 ? tolerance : tolerance / 2;
+        return View.ResidentBytes
+            >= threshold + Math.Max(granted, StatePressure.ToleranceFor(View, limit, tenant, threshold));
     }
 
     /// <summary>

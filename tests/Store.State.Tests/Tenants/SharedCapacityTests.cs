@@ -167,6 +167,22 @@ public sealed class SharedCapacityTests
     }
 
     [Fact]
+    public void Updates_that_a_lagging_follower_has_admitted_keep_neither_root_nor_a_small_tenant_from_adding_keys()
+    {
+        var attackers = CreateAttackers(6);
+        attackers.ForEach(name => machine.PutAs(name, "x"));
+        foreach (var name in attackers)
+        {
+            while (!IsHeldBack(name, StatePressure.MaxTolerance(MemoryBytes)))
+                Assert.Equal(StoreError.None, machine.TxnAs(name, Keys("k", 100).Select(Put)));
+        }
+
+        Assert.InRange(machine.View.ResidentBytes, MemoryBytes / 8 * 9, 2 * MemoryBytes);
+        Assert.False(IsHeldBack("root"));
+        AssertShopIsServed();
+    }
+
+    [Fact]
     public void The_more_memory_a_tenant_uses_the_less_it_may_exceed_the_limit()
     {
         var names = CreateAttackers(3);
@@ -176,7 +192,7 @@ public sealed class SharedCapacityTests
         machine.TxnAs(names[2], [DeletePrefix("k")]);
 
         var bytes = names.ConvertAll(name =>
-            StatePressure.ToleranceFor(machine.View, MemoryBytes, machine.Tenant(name).Id)
+            StatePressure.ToleranceFor(machine.View, MemoryBytes, machine.Tenant(name).Id, threshold: MemoryBytes)
         );
 
         Assert.InRange(bytes[1], 1, bytes[0] - 1);
@@ -223,8 +239,9 @@ public sealed class SharedCapacityTests
     }
 
     /// <summary>Returns whether a member would not even propose a put of the tenant.</summary>
-    bool IsHeldBack(string tenant) =>
+    bool IsHeldBack(string tenant, long tolerance = 0) =>
         machine.State.WouldExceedMemoryLimit(
-            machine.Prepare(tenant, new() { Put = AuthMachine.Put("x").RequestPut }).ToByteArray()
+            machine.Prepare(tenant, new() { Put = AuthMachine.Put("x").RequestPut }).ToByteArray(),
+            tolerance
         );
 }
