@@ -51,6 +51,16 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
+    public void A_pass_is_not_recorded_if_the_run_has_started_on_another_commit()
+    {
+        var page = Repository.At("tests/soak-results.md");
+        var before = File.ReadAllText(page);
+        SoakResults.Record(Selection.Shards[0], "00000000", TimeSpan.Zero, tests: 1);
+        Assert.Equal(before, File.ReadAllText(page));
+    }
+
+    [Fact]
     public void New_seeds_change_with_the_source_but_not_with_its_documentation()
     {
         reports.CreateSubdirectory("operator");

@@ -15,16 +15,21 @@ public static class SoakResults
         |---|---|---|---|---|---|
         """;
 
-    /// <summary>Records a pass, unless the source differs from the current commit.</summary>
-    public static void Record(Selection shard, TimeSpan duration, int tests)
+    /// <summary>Returns the checked-out commit, or <c>null</c> if the source differs from it.</summary>
+    public static string? CleanCommit() =>
+        Git("status", "--porcelain", "--", ".", $":!{Page}") == "" ? Git("rev-parse", "--short=8", "HEAD") : null;
+
+    /// <summary>Records a pass, unless the source was uncommitted or has changed during the run.</summary>
+    /// <param name="commit">The <see cref="CleanCommit"/> at the start of the run.</param>
+    public static void Record(Selection shard, string? commit, TimeSpan duration, int tests)
     {
-        if (Git("status", "--porcelain", "--", ".", $":!{Page}") != "")
+        if (commit is null || commit != CleanCommit())
         {
-            Console.WriteLine($"The pass was not recorded in {Page}, because there are uncommitted changes.");
+            Console.WriteLine($"The pass was not recorded in {Page}, because the source was not that of one commit.");
             return;
         }
         var row =
-            $"| `{shard}` | {Git("rev-parse", "--short=8", "HEAD")} | {DateTime.UtcNow:yyyy-MM-dd}"
+            $"| `{shard}` | {commit} | {DateTime.UtcNow:yyyy-MM-dd}"
             + $" | {duration.TotalMinutes:F1} | {tests} | {Seeds.FirstNew} |";
         File.WriteAllText(Repository.At(Page), Render([row, .. File.ReadLines(Repository.At(Page))]));
     }
