@@ -37,6 +37,7 @@ public sealed record OpenedStorage(
 ///       lock             locked with flock for the lifetime of the process
 ///       identity         cluster ID, member ID and format version; written once, at initialization
 ///       peers            copy of the identity, and the other members (see PeersFile)
+///       restoring        present while a restore, migration or salvage writes the state
 ///       snap             a regular file that prevents etcd from starting (see FenceEtcd)
 ///       wal/             Raft log
 ///         quarantine/    corrupt log, kept until the member has been rebuilt
@@ -63,6 +64,8 @@ public sealed class DataDirectory : IDisposable
         "identity.tmp",
         "peers",
         "peers.tmp",
+        "restoring",
+        "restoring.tmp",
         EtcdSnapshots,
         "wal",
         "state",
@@ -142,7 +145,23 @@ public sealed class DataDirectory : IDisposable
     /// Records the identity of a new member, which also marks the member's WAL as valid. Called once, after the initial
     /// configuration has been written to the WAL.
     /// </summary>
-    public void Initialize(DataOwner identity) => identityFiles.Initialize(identity);
+    /// <exception cref="StorageException">The directory contains an unfinished restore.</exception>
+    public void Initialize(DataOwner identity)
+    {
+        if (Disk.Exists(paths.RestoreMarker))
+            throw new StorageException(
+                ExitCode.DataIncompatible,
+                $"{Path}: the data is incomplete, because the restore, migration or salvage that wrote it was"
+                    + " interrupted; repeat it with an empty directory"
+            );
+        identityFiles.Initialize(identity);
+    }
+
+    /// <summary>Keeps a member from taking partly restored data for a new directory.</summary>
+    internal void BeginRestore() => Disk.WriteAtomically(paths.RestoreMarker, ReadOnlyMemory<byte>.Empty);
+
+    internal void EndRestore() =>
+        Disk.Try(paths.RestoreMarker, "cannot be removed", () => File.Delete(paths.RestoreMarker));
 
     /// <summary>Saves the member list unless the saved list is the same or newer.</summary>
     /// <param name="applied">

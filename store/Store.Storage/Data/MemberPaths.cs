@@ -12,6 +12,8 @@ sealed class MemberPaths(string member, string? walDirectory)
 
     public string State => Path.Combine(member, "state");
 
+    public string RestoreMarker => Path.Combine(member, "restoring");
+
     public string Wal => walDirectory ?? DefaultWal;
 
     public string DefaultWal => Path.Combine(member, "wal");

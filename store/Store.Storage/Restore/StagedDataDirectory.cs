@@ -57,6 +57,7 @@ public sealed class StagedDataDirectory : IDisposable
         try
         {
             storage = data.OpenStorage(identity, new(), new());
+            data.BeginRestore();
             return new(data, storage, identity, first, StateRestore.Run(read, options, storage.Engine));
         }
         catch
@@ -76,6 +77,7 @@ public sealed class StagedDataDirectory : IDisposable
         storage.Log.Persist([
             new(0, hardState, [], new SnapshotMetadata(State.Applied, State.AppliedTerm, State.Config)),
         ]);
+        data.EndRestore();
         // Write the identity last, so that an incomplete directory is never mistaken for a member's data.
         data.Initialize(identity);
     }
