@@ -85,7 +85,7 @@ static class CommandTree
     static (string Title, Command[] Commands)[] Groups() =>
         [
             ("Browse and undo changes", [.. HistoryCommands.Create(), ConsoleCommand.Create()]),
-            ("Back up and restore", [AgentCommand.Create(), SnapshotCommand.Create()]),
+            ("Back up and restore", [AgentCommand.Create(), BackupSetsCommand.Create(), SnapshotCommand.Create()]),
             ("Manage tenants and standbys", [TenantCommands.Create(), StandbyCommands.Create()]),
             ("Migrate from etcd", [MigrateCommand.Create(), KubeadmCommand.Create()]),
             (

@@ -22,7 +22,7 @@ sealed class BackedUpMachine : IDisposable
     static readonly DateTimeOffset Start = new(2026, 11, 27, 20, 0, 0, TimeSpan.Zero);
 
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("backup-test-");
-    readonly KeyFiles? keys;
+    KeyFiles? keys;
     BackupKey? key;
     uint ids;
 
@@ -88,6 +88,16 @@ sealed class BackedUpMachine : IDisposable
             withHash,
             cancellationToken
         );
+    }
+
+    /// <summary>Restarts the agent with new keys, which precede the current keys in the files.</summary>
+    public void Rotate(KeyFiles next)
+    {
+        keys = new(
+            [.. next.AgentFile, .. "\n---\n"u8, .. keys!.AgentFile],
+            [.. next.OwnerFile, .. "\n---\n"u8, .. keys.OwnerFile]
+        );
+        Connect(Target);
     }
 
     public Task<Manifest> TakeFullAsync(CancellationToken cancellationToken) =>

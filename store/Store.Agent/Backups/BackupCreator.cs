@@ -19,6 +19,7 @@ public sealed class BackupCreator(
     BackupWriter writer,
     ScratchSpace scratch,
     long fullRateLimit,
+    string? clusterName,
     TimeProvider time
 )
 {
@@ -143,6 +144,7 @@ public sealed class BackupCreator(
             Kind = BackupKind.Full,
             ClusterId = BackupName.FormatId(head.ClusterId),
             Incarnation = BackupName.FormatId(head.Incarnation),
+            ClusterName = clusterName,
             MemberId = BackupName.FormatId(head.MemberId),
             From = 0,
             To = head.Revision,

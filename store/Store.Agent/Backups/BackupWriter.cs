@@ -84,7 +84,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         {
             Parts = parts.ToImmutable(),
             Packed = contents.ToImmutable(),
-            KeyId = key?.Id,
+            KeyId = incrementals.Select(incremental => incremental.KeyId).Distinct().Single(),
             DataKeys = dataKeys.IsEmpty ? null : dataKeys,
         };
         for (var number = 0; number < manifest.Parts.Length; number++)

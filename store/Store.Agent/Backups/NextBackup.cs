@@ -62,6 +62,7 @@ public abstract record NextBackup
     /// Whether a full backup is in progress or has just failed, in which case no other full backup is started.
     /// </param>
     /// <param name="inProgress">The draft manifest of the full backup in progress, once it is known.</param>
+    /// <param name="keyId">The ID of the current encryption key, or <c>null</c> without encryption.</param>
     public static NextBackup Decide(
         IReadOnlyCollection<Manifest> backups,
         MemberStatus member,
@@ -69,7 +70,8 @@ public abstract record NextBackup
         DateTimeOffset now,
         bool isFullInProgress,
         Manifest? inProgress = null,
-        FullBackupRequest? request = null
+        FullBackupRequest? request = null,
+        string? keyId = null
     )
     {
         if (FindChainEnd(backups, inProgress) is not { } end)
@@ -83,6 +85,8 @@ public abstract record NextBackup
             return new Full("a full backup was requested");
         if (!isFullInProgress && !backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
             return new Full("the full backup interval has elapsed");
+        if (!isFullInProgress && keyId is not null && !backups.Any(backup => backup.IsFull && backup.KeyId == keyId))
+            return new Full("the encryption key has changed");
         var quiet =
             schedule.IncrementalInterval > BackupSchedule.IdleInterval
                 ? schedule.IncrementalInterval

@@ -59,7 +59,7 @@ static class MergePolicy
         var incrementals = backups.Where(backup => !backup.IsFull).ToList();
         foreach (
             var level in incrementals
-                .GroupBy(incremental => (incremental.History, incremental.Level))
+                .GroupBy(incremental => (incremental.History, incremental.Level, incremental.KeyId))
                 .OrderBy(level => (level.Key.Level, level.Key.History))
         )
         {

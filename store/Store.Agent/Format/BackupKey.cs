@@ -12,6 +12,8 @@ namespace Store.Agent.Format;
 ///   secret and public key    signs and encrypts; used by agents
 ///   secret and private key   decrypts; used for restores
 /// </code>
+/// During a key rotation, the file contains several keys, separated by lines of three hyphens. The first key protects
+/// new backups, and the others keep earlier backups readable.
 /// </summary>
 public sealed class BackupKey
 {
@@ -28,13 +30,13 @@ public sealed class BackupKey
     static readonly string[] PlaceholderWords = ["changeme", "replace", "openssl", "example", "placeholder"];
 
     readonly bool isGuessable;
-    readonly byte[] digest;
+    byte[] digest = [];
 
     /// <summary>Derives the keys from a parsed key file.</summary>
-    /// <param name="file">The complete contents of the key file.</param>
+    /// <param name="file">The section of the key file that contains this key.</param>
     BackupKey(byte[] file, byte[] secret, RsaKey? rsaKey, TimeProvider time)
     {
-        digest = SHA256.HashData(file);
+        All = [this];
         isGuessable = secret.Distinct().Count() < MinDistinctBytes || IsPlaceholder(secret) || IsPlaceholder(file);
         Id = Convert.ToHexStringLower(Derive(secret, "storecluster backup key id").AsSpan(0, IdBytes));
         SigningKey = Derive(secret, "storecluster backup manifests");
@@ -44,9 +46,22 @@ public sealed class BackupKey
     /// <summary>The key ID, which is stored in manifests and reveals nothing about the key.</summary>
     public string Id { get; }
 
+    /// <summary>This key, followed by the previous keys in its file.</summary>
+    public IReadOnlyList<BackupKey> All { get; private set; }
+
     internal byte[] SigningKey { get; }
 
     internal DataKeys DataKeys { get; }
+
+    /// <summary>Returns the key in the file that has the ID, or this key if none has it.</summary>
+    internal BackupKey WithId(string? id) => All.FirstOrDefault(key => key.Id == id) ?? this;
+
+    /// <summary>Returns the data keys for some content. Keys that differ only in their RSA key share an ID.</summary>
+    internal DataKeys DataKeysOf(Manifest manifest, BackupContent content) =>
+        (
+            All.FirstOrDefault(key => key.Id == manifest.KeyId && key.DataKeys.CanDecrypt(manifest, content))
+            ?? WithId(manifest.KeyId)
+        ).DataKeys;
 
     /// <summary>
     /// Reads the key file for an agent. Files that contain the private key are rejected, and so are guessable keys,
@@ -60,7 +75,7 @@ public sealed class BackupKey
                 path,
                 "the encryption key is easy to guess; generate one with: openssl rand -hex 32"
             ),
-            { DataKeys.HasPrivateKey: true } => throw InvalidKey(
+            var key when key.All.Any(each => each.DataKeys.HasPrivateKey) => throw InvalidKey(
                 path,
                 "the file contains the private key, which is needed only for restores; configure agents with the public"
                     + " key instead. To extract it, run: openssl pkey -in FILE -pubout"
@@ -107,6 +122,25 @@ public sealed class BackupKey
     /// <summary>Parses the contents of a key file. Returns <c>null</c> if they are not a valid key.</summary>
     /// <param name="problem">The error message if the key is invalid.</param>
     static BackupKey? Parse(byte[] file, TimeProvider time, out string problem)
+    {
+        problem = "";
+        var sections = Encoding.Latin1.GetString(file).Split(["\n---\n", "\n---\r\n"], StringSplitOptions.None);
+        List<BackupKey> keys = [];
+        foreach (var section in sections)
+        {
+            if (ParseSection(Encoding.Latin1.GetBytes(section), time, out problem) is not { } key)
+            {
+                problem = sections.Length > 1 ? $"key {keys.Count + 1}: {problem}" : problem;
+                return null;
+            }
+            keys.Add(key);
+        }
+        keys[0].All = keys;
+        keys[0].digest = SHA256.HashData(file);
+        return keys[0];
+    }
+
+    static BackupKey? ParseSection(byte[] file, TimeProvider time, out string problem)
     {
         var text = Encoding.ASCII.GetString(file);
         if (!PemEncoding.TryFind(text, out var pem))

@@ -77,6 +77,9 @@ public sealed record Manifest
     /// <summary>The value that distinguishes clusters with the same ID.</summary>
     public required string Incarnation { get; init; }
 
+    /// <summary>The agent's --cluster-name, if any. Unlike the IDs, it does not change in a restore.</summary>
+    public string? ClusterName { get; init; }
+
     public required string MemberId { get; init; }
 
     /// <summary>

@@ -11,7 +11,10 @@ namespace Store.Agent.Format;
 static class ManifestSerializer
 {
     public static byte[] Write(Manifest manifest, BackupKey? key) =>
-        SignedJson.Write(JsonSerializer.Serialize(manifest, ManifestJson.Default.Manifest), key);
+        SignedJson.Write(
+            JsonSerializer.Serialize(manifest, ManifestJson.Default.Manifest),
+            key?.WithId(manifest.KeyId)
+        );
 
     /// <summary>Verifies and parses a manifest.</summary>
     /// <param name="name">The manifest name to use in error messages.</param>
@@ -33,7 +36,7 @@ static class ManifestSerializer
                 $"{name}: the backup is encrypted; specify its key with --encryption-key-file (encryptionKeySecretRef"
                     + $" on Kubernetes)"
             );
-        if (!text.Verify(key))
+        if (!(key?.All.Any(text.Verify) ?? text.Verify(key: null)))
             throw text.HasMac ? KeyMismatch(name, text.Json, key!) : Damaged(name, "checksum mismatch");
         var manifest = Parse(text.Json) ?? throw Damaged(name, "invalid content");
         if (manifest.Format != Manifest.CurrentFormat)
@@ -47,7 +50,7 @@ static class ManifestSerializer
     }
 
     static BackupException KeyMismatch(string name, string json, BackupKey key) =>
-        Parse(json)?.KeyId is { } id && id != key.Id
+        Parse(json)?.KeyId is { } id && id != key.WithId(id).Id
             ? new(
                 BackupFailure.Misconfigured,
                 $"{name}: the backup is encrypted with key {id}, but --encryption-key-file contains key {key.Id};"

@@ -12,6 +12,9 @@ public sealed record AgentOptions
 
     public required LocationOptions Location { get; init; }
 
+    /// <inheritdoc cref="Format.Manifest.ClusterName"/>
+    public string? ClusterName { get; init; }
+
     public string? EncryptionKeyFile { get; init; }
 
     /// <summary>

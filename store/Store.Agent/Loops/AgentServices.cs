@@ -33,7 +33,7 @@ sealed class AgentServices : IDisposable
         Reader = new(target, key);
         Scratch = new(options.ScratchDirectory, options.MaxScratchBytes);
         var writer = new BackupWriter(target, Catalog, key, Scratch);
-        Creator = new(Member, writer, Scratch, options.FullRateLimit, time);
+        Creator = new(Member, writer, Scratch, options.FullRateLimit, options.ClusterName, time);
         Merger = new(Catalog, Reader, writer, Scratch, version);
         // Verification uses a separate catalog, so that it sees the same backups as a real restore would.
         RestoreVerifier = new(new(target, key), Reader, Scratch, time);
@@ -41,6 +41,8 @@ sealed class AgentServices : IDisposable
     }
 
     public string Location => target.Location;
+
+    public string? KeyId => key?.Id;
 
     public LocalMember Member { get; }
 

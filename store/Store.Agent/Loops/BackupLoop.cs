@@ -173,7 +173,8 @@ sealed class BackupLoop(
             now,
             isFullInProgress: full is not null || Uptime < nextFull,
             fullInProgress,
-            state.FullBackupRequest
+            state.FullBackupRequest,
+            services.KeyId
         );
 
     /// <summary>

@@ -35,7 +35,7 @@ sealed class VerificationLoop(
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var wait = options.VerificationInterval > TimeSpan.Zero ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
+        var wait = TimeSpan.Zero;
         while (true)
         {
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -65,9 +65,10 @@ sealed class VerificationLoop(
     /// </summary>
     async Task<bool> IsDueAsync(AgentStatus status, CancellationToken stopping)
     {
-        if (status.Directory.Length == 0 || (unreadable is not null && status.LastFull?.Id == unreadable))
+        if (status.RecoverableTo is null || status.LastFull?.Id == unreadable)
             return false;
-        if (lastDirectory == status.Directory && !IsDue(status))
+        // A result that is never renewed must not be reported, because it would soon count as overdue.
+        if ((lastDirectory == status.Directory || options.VerificationInterval == TimeSpan.Zero) && !IsDue(status))
             return false;
         last = await services.VerificationStore.ReadAsync(status.Directory, stopping);
         lastDirectory = status.Directory;
@@ -77,12 +78,8 @@ sealed class VerificationLoop(
     }
 
     bool IsDue(AgentStatus status) =>
-        VerificationSchedule.IsDue(
-            last?.At,
-            status.Older is [var oldest, ..] ? oldest.From : status.RecoverableFrom,
-            options.VerificationInterval,
-            time.GetUtcNow()
-        );
+        VerificationSchedule.IsDue(last?.At, options.VerificationInterval, time.GetUtcNow())
+        || (state.BackupToVerify is { } requested && requested == status.LastFull?.Id && requested != last?.FullBackup);
 
     async Task VerifyAsync(CancellationToken stopping)
     {
@@ -99,6 +96,7 @@ sealed class VerificationLoop(
             ? await services.Creator.CreateIncrementalAsync(end, withHash: true, stopping)
             : null;
         var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
+        result = result with { FullBackup = NextBackup.NewestFull(backups)?.Id };
         last = result;
         lastDirectory = directory;
         await SaveAsync(directory, result, stopping);

@@ -18,6 +18,7 @@ sealed class AgentState
     volatile AgentStatus status = new();
     volatile FullBackupRequest? fullBackupRequest;
     volatile int unusable;
+    volatile string? backupToVerify;
 
     public AgentStatus Status => status;
 
@@ -26,6 +27,13 @@ sealed class AgentState
 
     /// <summary>The last request for a full backup, if any.</summary>
     public FullBackupRequest? FullBackupRequest => fullBackupRequest;
+
+    /// <summary>The ID of the full backup for which a restore verification was last requested, if any.</summary>
+    public string? BackupToVerify
+    {
+        get => backupToVerify;
+        set => backupToVerify = value;
+    }
 
     /// <summary>Resets the status, because information about a previous location or key no longer applies.</summary>
     public void Reset(string location, string? publicKey)

@@ -20,7 +20,7 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
         ReadAsync(
             manifest,
             content,
-            key?.DataKeys.GetKey(manifest, content),
+            key?.DataKeysOf(manifest, content).GetKey(manifest, content),
             path,
             TokenBucket.Unlimited,
             cancellationToken
@@ -43,7 +43,7 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
         UnpackedBackups.RequiredContents(plan).All(needed => CanDecrypt(needed.Backup, needed.Content));
 
     bool CanDecrypt(Manifest manifest, BackupContent content) =>
-        key is null || key.DataKeys.CanDecrypt(manifest, content);
+        key is null || key.DataKeysOf(manifest, content).CanDecrypt(manifest, content);
 
     internal async Task ReadAsync(
         Manifest manifest,

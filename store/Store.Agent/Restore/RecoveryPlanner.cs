@@ -57,6 +57,27 @@ public static class RecoveryPlanner
             : plan;
     }
 
+    /// <summary>Finds the plan for a recovery target in the latest backup set of a named cluster.</summary>
+    /// <exception cref="BackupException">No backup matches, or the order of the sets is in doubt.</exception>
+    public static RecoveryPlan FindByName(CatalogContent content, string name, RecoveryTarget target)
+    {
+        var sets = BackupSet.FindAll(content).Where(set => set.ClusterName == name).ToList();
+        if (sets is not [var latest, ..])
+            throw new BackupException(
+                BackupFailure.NotRecoverable,
+                $"no usable backup belongs to cluster {name}{DescribeUnusable(content)}"
+            );
+        // Every restore raises the revision. If the times disagree, a clock was wrong, two clusters share the name, or
+        // an empty cluster was started in between.
+        if (sets.Find(set => set.Revision > latest.Revision) is { } ahead)
+            throw new BackupException(
+                BackupFailure.NotRecoverable,
+                $"backup set {latest.Id} of cluster {name} is the latest, but {ahead.Id} has a higher revision; select"
+                    + " one with --backup-set (backupSetID on Kubernetes)"
+            );
+        return Find(content with { Backups = latest.Backups }, cluster: null, target);
+    }
+
     /// <summary>
     /// Finds an unusable backup that is newer than the plan. Newer backups may be damaged or require a different key.
     /// Without this check, a user could then restore a state that is weeks old and mistake it for the latest state.

@@ -8,7 +8,8 @@ namespace Store.Agent.Startup;
 
 /// <summary>
 /// Handles <c>POST /full?after=ID</c>, which requests a full backup that is newer than the backup with that ID. The ID
-/// is empty if no full backup exists yet. Repeated requests result in only one backup.
+/// is empty if no full backup exists yet. Repeated requests result in only one backup. Once that backup exists, the
+/// additional parameter <c>verify=NEW_ID</c> requests one restore verification of it.
 /// If the agent authenticates to its member with a password, the caller must prove that it knows the same password. The
 /// caller sends <c>Authorization: HMAC HEX</c>, where HEX is the HMAC-SHA256 of "full after ID" keyed with the
 /// password. The password itself is never sent. An agent without a password can use a token in the same way. The token
@@ -43,7 +44,11 @@ static class FullBackupEndpoint
                 + " /status response";
         }
         if (code == StatusCodes.Status202Accepted)
+        {
             state.RequestFull(after, TimeProvider.System.GetUtcNow());
+            if (http.Request.Query["verify"] is [{ } full])
+                state.BackupToVerify = full;
+        }
         http.Response.StatusCode = code;
         return http.Response.WriteAsync(message + "\n");
     }

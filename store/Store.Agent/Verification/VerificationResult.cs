@@ -13,4 +13,8 @@ public sealed record VerificationResult(
     bool HashCompared,
     string? Problem,
     bool WithoutPrivateKey = false
-);
+)
+{
+    /// <summary>The ID of the latest full backup when the verification started.</summary>
+    public string? FullBackup { get; init; }
+}

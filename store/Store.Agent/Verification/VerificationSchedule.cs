@@ -1,19 +1,16 @@
 namespace Store.Agent.Verification;
 
-/// <summary>
-/// Decides whether a restore verification is due. A verification is due one interval after the last verification. If no
-/// verification has run yet, the interval is counted from the oldest backup.
-/// </summary>
+/// <summary>Schedules restore verifications: one after the first full backup, and then one per interval.</summary>
 public static class VerificationSchedule
 {
-    /// <summary>Returns whether a verification is due.</summary>
+    /// <summary>Returns whether a verification is due, provided that a full backup exists.</summary>
     /// <param name="last">
     /// The time of the last verification recorded at the backup target, or <c>null</c> if none has run.
     /// </param>
-    /// <param name="oldest">The time of the oldest full backup, or <c>null</c> if none exists.</param>
-    public static bool IsDue(DateTimeOffset? last, DateTimeOffset? oldest, TimeSpan interval, DateTimeOffset now) =>
-        (last ?? oldest) is { } from
+    /// <param name="interval">The interval, or zero if verifications run only on request.</param>
+    public static bool IsDue(DateTimeOffset? last, TimeSpan interval, DateTimeOffset now) =>
+        interval > TimeSpan.Zero
         // A timestamp more than one interval in the future came from a wrong clock. Waiting for that time could
         // postpone verification indefinitely.
-        && (now - from >= interval || from - now > interval);
+        && (last is null || now - last >= interval || last - now > interval);
 }

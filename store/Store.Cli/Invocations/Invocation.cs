@@ -22,17 +22,8 @@ public abstract record Invocation(ParseResult Parsed, MemberConnection Connectio
 
     public bool Has(Option<bool> flag) => Parsed.GetValue(flag);
 
-    /// <summary>
-    /// Returns the requested output format, which must be "simple" or one of the formats in
-    /// <paramref name="supported"/>.
-    /// </summary>
-    public string Format(params string[] supported)
-    {
-        var format = Parsed.GetValue(Vocabulary.Output) ?? "simple";
-        return format == "simple" || supported.Contains(format)
-            ? format
-            : throw new ConfigurationException($"-o must be {string.Join(" or ", supported)}, not '{format}'");
-    }
+    /// <inheritdoc cref="UserInput.ReadFormat"/>
+    public string Format(params string[] supported) => UserInput.ReadFormat(Parsed, supported);
 
     public PointInTime? GetPointInTime(Option<string> option) => UserInput.ReadPointInTime(Parsed, option);
 

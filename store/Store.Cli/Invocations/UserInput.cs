@@ -38,4 +38,16 @@ public static class UserInput
         error.Flush();
         return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
+
+    /// <summary>
+    /// Returns the requested output format, which must be "simple" or one of the formats in
+    /// <paramref name="supported"/>.
+    /// </summary>
+    public static string ReadFormat(ParseResult parsed, params string[] supported)
+    {
+        var format = parsed.GetValue(Vocabulary.Output) ?? "simple";
+        return format == "simple" || supported.Contains(format)
+            ? format
+            : throw new ConfigurationException($"-o must be {string.Join(" or ", supported)}, not '{format}'");
+    }
 }

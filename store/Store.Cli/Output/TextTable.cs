@@ -1,7 +1,7 @@
 namespace Store.Cli.Output;
 
 /// <summary>Prints rows as aligned columns.</summary>
-static class TextTable
+public static class TextTable
 {
     public static void Write(TextWriter output, IReadOnlyList<string[]> rows)
     {

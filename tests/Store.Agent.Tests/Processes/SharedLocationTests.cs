@@ -66,6 +66,31 @@ public sealed class SharedLocationTests : IDisposable
         Assert.Equal("precious", await ReadRestoredAsync(former, cancellationToken));
     }
 
+    [Fact]
+    public async Task A_new_member_starts_empty_only_if_the_location_has_no_backups()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        string[] check = ["--once", "--existing-backups=fail"];
+        (await RestoreAsync("one", check)).Succeeded();
+        await using var member = StartMember("one");
+        await using var agent = StartAgent(member);
+        await PutAsync(member, "precious", cancellationToken);
+        var set = (await WaitForBackupAsync(agent, 2, cancellationToken)).Split('-')[1];
+        member.Kill();
+
+        (await RestoreAsync("one", check)).Succeeded();
+        (await RestoreAsync("one", "--once", "--existing-backups=restore")).Succeeded();
+        Assert.Contains("already contains backups", (await RestoreAsync("new", check)).Error, StringComparison.Ordinal);
+        var other = await RestoreAsync("new", "--existing-backups=restore", "--cluster-name=other");
+        Assert.Contains("no usable backup belongs to cluster other", other.Error, StringComparison.Ordinal);
+        var own = await RestoreAsync("new", "--existing-backups=restore", "--cluster-name=one");
+        Assert.Contains("the revision was 2 ", own.Succeeded().Output, StringComparison.Ordinal);
+        Assert.Matches(
+            $"{set} +one +2 ",
+            Shell.Run(Binaries.Store, ["backup-sets", "--location", Location]).Succeeded().Output
+        );
+    }
+
     public void Dispose() => directory.Delete(recursive: true);
 
     /// <summary>Starts a member with the default name, advertised peer URL and cluster token.</summary>
@@ -91,7 +116,12 @@ public sealed class SharedLocationTests : IDisposable
     }
 
     AgentUnderTest StartAgent(MemberProcess member) =>
-        new(member.ClientUrl, Location, Path.Combine(directory.FullName, $"scratch-{member.Name}"));
+        new(
+            member.ClientUrl,
+            Location,
+            Path.Combine(directory.FullName, $"scratch-{member.Name}"),
+            $"--cluster-name={member.Name}"
+        );
 
     static async Task PutAsync(MemberProcess member, string value, CancellationToken cancellationToken)
     {

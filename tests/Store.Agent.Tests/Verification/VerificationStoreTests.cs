@@ -25,20 +25,19 @@ public sealed class VerificationStoreTests
     /// If the interval were measured from agent startup, an agent that restarts daily would never run a verification.
     /// </summary>
     [Fact]
-    public void Verification_is_due_one_interval_after_the_last_run_or_after_the_oldest_backup()
+    public void Verification_is_due_at_once_and_then_one_interval_after_the_last_run()
     {
-        Assert.False(VerificationSchedule.IsDue(null, null, Week, Now));
-        Assert.False(VerificationSchedule.IsDue(null, Now.AddDays(-6), Week, Now));
-        Assert.True(VerificationSchedule.IsDue(null, Now.AddDays(-7), Week, Now));
-        Assert.False(VerificationSchedule.IsDue(Now.AddDays(-6), Now.AddDays(-30), Week, Now));
-        Assert.True(VerificationSchedule.IsDue(Now.AddDays(-7), Now.AddDays(-30), Week, Now));
+        Assert.True(VerificationSchedule.IsDue(null, Week, Now));
+        Assert.False(VerificationSchedule.IsDue(null, TimeSpan.Zero, Now));
+        Assert.False(VerificationSchedule.IsDue(Now.AddDays(-6), Week, Now));
+        Assert.True(VerificationSchedule.IsDue(Now.AddDays(-7), Week, Now));
     }
 
     [Fact]
     public void Clock_skew_delays_verification_by_at_most_one_interval()
     {
-        Assert.False(VerificationSchedule.IsDue(Now.AddMinutes(5), Now.AddDays(-30), Week, Now));
-        Assert.True(VerificationSchedule.IsDue(Now.AddYears(1), Now.AddDays(-30), Week, Now));
+        Assert.False(VerificationSchedule.IsDue(Now.AddMinutes(5), Week, Now));
+        Assert.True(VerificationSchedule.IsDue(Now.AddYears(1), Week, Now));
     }
 
     [Theory]

@@ -39,6 +39,11 @@ static class AgentCommand
             "File with the 32-byte key (raw, hexadecimal or base64) used to encrypt backups with AES-256-GCM. If the"
                 + " file also contains an RSA public key (PEM), restoring requires the private key."
         ),
+        ClusterName = Value(
+            "--cluster-name",
+            "NAME",
+            "Name to record in the backups, by which a restore can find the cluster's latest backup set."
+        ),
         ScratchDir = Value(
             "--scratch-dir",
             "DIR",
@@ -78,7 +83,8 @@ static class AgentCommand
         VerificationInterval = Value(
             "--verification-interval",
             "DURATION",
-            "Interval between restore verifications of the latest backup. 0s disables verification.",
+            "Interval between restore verifications of the latest backup. The first follows the first full backup."
+                + " With 0s, verifications run only on request.",
             "168h"
         ),
         PitrRetentionDays = Value(
@@ -138,7 +144,7 @@ static class AgentCommand
     public static Command Create()
     {
         var command = new Command("agent", Description)
-            .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ScratchDir, ScratchLimit])
+            .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ClusterName, ScratchDir, ScratchLimit])
             .WithOptions([Endpoint, .. ConnectionSettings.All])
             .WithOptions([IncrementalInterval, FullInterval, FullRateLimit, VerificationInterval])
             .WithOptions([PitrRetentionDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
@@ -163,6 +169,7 @@ static class AgentCommand
         return new()
         {
             Location = ObjectStoreOptions.Read(parsed, Location.Name, location),
+            ClusterName = parsed.GetValue(ClusterName),
             EncryptionKeyFile = parsed.GetValue(EncryptionKey),
             // Use a subdirectory, because the agent empties it and the configured directory may contain other files.
             ScratchDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),

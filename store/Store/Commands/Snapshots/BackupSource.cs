@@ -29,6 +29,17 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             "ID",
             "Cluster to restore if the location contains backups of several clusters. Requires --location."
         ),
+        ClusterName = Value(
+            "--cluster-name",
+            "NAME",
+            "Restore the latest backup set whose agents had this --cluster-name. Requires --location."
+        ),
+        Existing = Value(
+            "--existing-backups",
+            "ACTION",
+            "Do nothing if the location has no backups, so that the member starts empty. Otherwise, 'restore' them"
+                + " or 'fail'. Requires --location."
+        ),
         EncryptionKey = Value(
             "--encryption-key-file",
             "FILE",
@@ -36,7 +47,15 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
                 + " --location."
         );
 
-    public static readonly IReadOnlyList<Option> Options = [Location, At, Cluster, EncryptionKey];
+    public static readonly IReadOnlyList<Option> Options =
+    [
+        Location,
+        At,
+        Cluster,
+        ClusterName,
+        Existing,
+        EncryptionKey,
+    ];
 
     /// <summary>Returns the backup source that the options specify, or <c>null</c> if --location is not set.</summary>
     /// <exception cref="ConfigurationException">The options conflict.</exception>
@@ -52,7 +71,27 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             throw new ConfigurationException(
                 $"{downloadOption.Name} applies only to a snapshot URL and cannot be used with --location"
             );
+        if (parsed.IsSpecified(Cluster) && parsed.IsSpecified(ClusterName))
+            throw new ConfigurationException($"specify either {Cluster.Name} or {ClusterName.Name}, not both");
+        if (parsed.GetValue(Existing) is not (null or "restore" or "fail"))
+            throw new ConfigurationException($"{Existing.Name} must be restore or fail");
         return new(parsed, ObjectStoreOptions.Read(parsed, Location.Name, location), TargetOf(parsed));
+    }
+
+    /// <summary>Whether the command only checks for existing backups, and never changes the data directory.</summary>
+    public bool IsCheckOnly => parsed.GetValue(Existing) == "fail";
+
+    /// <summary>Returns whether --existing-backups lets the member start empty.</summary>
+    /// <exception cref="BackupException">The location cannot be listed, or must not have backups.</exception>
+    public async Task<bool> AllowsEmptyStartAsync()
+    {
+        if (!parsed.IsSpecified(Existing))
+            return false;
+        using var opened = location.Open();
+        var exist = await BackupSet.AnyAsync(opened, CancellationToken.None);
+        if (exist && IsCheckOnly)
+            throw new BackupException(BackupFailure.Misconfigured, $"{opened.Location} already contains backups");
+        return !exist;
     }
 
     /// <summary>Selects and unpacks the backups for the recovery target, and restores them.</summary>
@@ -66,7 +105,9 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         var key = parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
         using var opened = location.Open();
         var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
-        var plan = RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+        var plan = parsed.GetValue(ClusterName) is { } name
+            ? RecoveryPlanner.FindByName(content, name, target)
+            : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
         using var scratch = new RestoreScratch(parsed, dataDirectory);
         RestoreSpace.Require(dataDirectory, scratch.DirectoryPath, plan.Chain.Sum(backup => backup.PlainBytes));
         using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.DirectoryPath));

@@ -91,10 +91,12 @@ static class SnapshotCommand
         var options = ReadOptions(parsed);
         var member = Member.Read(parsed);
         var (clusterId, self, members) = InitialMembership.FromOptions(member);
-        if (
-            parsed.GetValue(RestoreScratch.Once)
-            && SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self))
-        )
+        var backups = BackupSource.FromOptions(parsed);
+        bool HasData() =>
+            backups is { IsCheckOnly: true }
+                ? Directory.Exists(Path.Combine(member.DataDirectory, "member"))
+                : SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self));
+        if (parsed.GetValue(RestoreScratch.Once) && HasData())
             return $"{member.DataDirectory} already contains the data of member {self}";
         RestoredState CreateDataDirectory(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions) =>
             SnapshotRestore.Run(
@@ -106,8 +108,10 @@ static class SnapshotCommand
                 restoreOptions
             );
 
-        if (BackupSource.FromOptions(parsed) is { } backups)
+        if (backups is not null)
         {
+            if (await backups.AllowsEmptyStartAsync())
+                return "the location has no backups, so nothing was restored";
             var (restored, plan) = await backups.RestoreAsync(member.DataDirectory, options, CreateDataDirectory);
             return SnapshotReport.Write(restored, new(clusterId, self), member.DataDirectory, format, plan)
                 + (members.Count > 1 && format == "simple" ? HintForOtherMembers(plan) : "");
