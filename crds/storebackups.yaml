@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "00e0810f3c176633"
+    storecluster.io/schema-hash: a84f02eb069c649f
 spec:
   group: storecluster.io
   names:
@@ -83,6 +83,9 @@ spec:
                   description: "Number of seconds after which the StoreBackup is marked as failed, even if it has not started. An agent still finishes a backup that is already running. Default: 3600."
                   minimum: 60
                   maximum: 604800
+                verify:
+                  type: boolean
+                  description: If true, the StoreBackup succeeds only after the new backup has passed a restore verification.
               required:
                 - clusterRef
               description: Specification of the backup. It is immutable.

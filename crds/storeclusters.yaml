@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "1a225dc85b46d8a6"
+    storecluster.io/schema-hash: "3a6b0bc4c2237669"
 spec:
   group: storecluster.io
   names:
@@ -648,6 +648,13 @@ spec:
                       required:
                         - endpoints
                       description: Migrates from a running etcd cluster. The new cluster copies the data from etcd, replicates later writes, and takes over from etcd when switchOver is set.
+                    existingBackups:
+                      type: string
+                      description: "What a cluster that would start empty does if spec.backup.target already contains backups. With Fail, it does not start. With Restore, it restores the latest backup of the StoreCluster with this namespace and name, so one manifest both creates and rebuilds the cluster. With Ignore, it starts empty without checking the target. This field can be changed at any time. Default: Fail. One of: Fail, Restore, Ignore."
+                      enum:
+                        - Fail
+                        - Restore
+                        - Ignore
                     ignoreVolumesOf:
                       type: array
                       items:
@@ -782,7 +789,7 @@ spec:
                     - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
                       message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
                     - rule: "!has(self.limits) || !('memory' in self.limits) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
-                      message: limits.memory must be at least 256Mi, the minimum for a member
+                      message: limits.memory must be at least 256Mi, the minimum for a member or its backup agent
                   description: CPU and memory of each member. The default requests are 100m CPU and 256Mi, and the default limits are 1 CPU and 512Mi. Defaults apply to CPU or memory only if neither its request nor its limit is set. The memory limit must be at least 256Mi.
                   nullable: true
                 server:
@@ -1636,7 +1643,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
                           message: a backup target must set exactly one of 's3', 'azure' and 'volume'
-                      description: The location where backups are stored. Several clusters can share a target, because each uses its own directory.
+                      description: The location where backups are stored. Use a separate prefix for each cluster. By default, a new cluster does not start if the location already has backups; see spec.bootstrap.existingBackups.
                     encryptionKeySecretRef:
                       type: object
                       properties:
@@ -1782,6 +1789,8 @@ spec:
                           message: limits.ephemeral-storage must be between 1Mi and 1Pi, such as 1Gi
                         - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
                           message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
+                          message: limits.memory must be at least 256Mi, the minimum for a member or its backup agent
                       description: CPU and memory of the backup agent in each member's pod. Defaults apply to CPU or memory only if neither its request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the store container. If the store container has no memory limit, the agent is limited to the store container's memory request or 512Mi, whichever is greater.
                       nullable: true
                     scratchSize:
@@ -5470,13 +5479,16 @@ spec:
                     location:
                       type: string
                       description: The location where backups are stored.
+                    backupSetID:
+                      type: string
+                      description: Identifies this cluster's backups at the location. Use it as backupSetID in a restore.
                     publicKey:
                       type: string
                       description: "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER | sha256sum'. Absent if a symmetric key is used."
                     recoverableFrom:
                       type: string
                       format: date-time
-                      description: Start of the recovery window. Any point in time from then until recoverableUntil can be restored.
+                      description: Start of the recovery window. Any point in time from then until recoverableUntil can be restored. Absent while the window is shorter than a second.
                     olderRecoveryPoints:
                       type: array
                       items:

@@ -23,8 +23,8 @@ public sealed record BackupSpec
     public const int DefaultRecoveryPointSeconds = 300;
 
     [Doc(
-        "The location where backups are stored. Several clusters can share a target, because each uses its own"
-            + " directory."
+        "The location where backups are stored. Use a separate prefix for each cluster. By default, a new cluster"
+            + " does not start if the location already has backups; see spec.bootstrap.existingBackups."
     )]
     public required BackupTargetSpec Target { get; init; }
 
@@ -85,6 +85,7 @@ public sealed record BackupSpec
             + " store container. If the store container has no memory limit, the agent is limited to the store"
             + " container's memory request or 512Mi, whichever is greater."
     )]
+    [MemberMemory]
     public ResourcesSpec? Resources { get; init; }
 
     [Doc(

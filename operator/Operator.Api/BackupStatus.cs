@@ -12,6 +12,10 @@ public sealed record BackupStatus
     [Doc("The location where backups are stored.")]
     public string? Location { get; init; }
 
+    [JsonPropertyName("backupSetID")]
+    [Doc("Identifies this cluster's backups at the location. Use it as backupSetID in a restore.")]
+    public string? BackupSetId { get; init; }
+
     [Doc(
         "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private"
             + " key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER |"
@@ -19,7 +23,10 @@ public sealed record BackupStatus
     )]
     public string? PublicKey { get; init; }
 
-    [Doc("Start of the recovery window. Any point in time from then until recoverableUntil can be restored.")]
+    [Doc(
+        "Start of the recovery window. Any point in time from then until recoverableUntil can be restored."
+            + " Absent while the window is shorter than a second."
+    )]
     public DateTime? RecoverableFrom { get; init; }
 
     [JsonPropertyName("olderRecoveryPoints")]

@@ -7,6 +7,10 @@ namespace Operator.Api;
 [Cel("!has(self.restore) || !has(self.etcd)", "bootstrap can set only one of 'restore' and 'etcd'")]
 public sealed record BootstrapSpec
 {
+    public const string FailIfBackupsExist = "Fail",
+        RestoreBackups = "Restore",
+        IgnoreBackups = "Ignore";
+
     [Doc("Bootstraps the cluster from a backup. If omitted, the cluster starts empty.")]
     [Cel(
         "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef)"
@@ -40,6 +44,15 @@ public sealed record BootstrapSpec
             + " takes over from etcd when switchOver is set."
     )]
     public EtcdSourceSpec? Etcd { get; init; }
+
+    [Doc(
+        "What a cluster that would start empty does if spec.backup.target already contains backups. With Fail, it does"
+            + " not start. With Restore, it restores the latest backup of the StoreCluster with this namespace and"
+            + " name, so one manifest both creates and rebuilds the cluster. With Ignore, it starts empty without"
+            + " checking the target. This field can be changed at any time. Default: Fail."
+    )]
+    [OneOf(FailIfBackupsExist, RestoreBackups, IgnoreBackups)]
+    public string? ExistingBackups { get; init; }
 
     [Doc(
         "IDs of earlier clusters whose retained volumes must not be reused, such as 8e9e05c52164694d (see"

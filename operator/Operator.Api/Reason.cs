@@ -77,7 +77,8 @@ public readonly record struct Reason
         Unreachable = Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups)]
-    public static readonly Reason BackupFailed = Named(),
+    public static readonly Reason BackupCheckFailed = Named(),
+        BackupFailed = Named(),
         BackupMissing = Named(),
         Failed = Named(),
         RestoreFailed = Named();
@@ -91,7 +92,8 @@ public readonly record struct Reason
         CrashLooping = Named(),
         ImagePullFailed = Named(),
         PodRejected = Named(),
-        QuotaExceeded = Named();
+        QuotaExceeded = Named(),
+        SidecarNotReady = Named();
 
     // These reasons have no grace period, because spec.update.memberTimeoutSeconds has already elapsed.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 0)]

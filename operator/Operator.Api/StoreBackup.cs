@@ -57,6 +57,9 @@ public sealed record StoreBackupSpec
     [Default(3600)]
     [Range(60, 604800)]
     public int TimeoutSeconds { get; init; } = 3600;
+
+    [Doc("If true, the StoreBackup succeeds only after the new backup has passed a restore verification.")]
+    public bool? Verify { get; init; }
 }
 
 public sealed record StoreBackupStatus

@@ -31,6 +31,12 @@ static class CommandGroups
                     [Name, Output]
                 ),
                 Define(
+                    "backup-sets",
+                    "List all backup sets at the backup target, even if no member runs",
+                    BackupSetsCommand.RunAsync,
+                    [Name, OperationProgress.Timeout]
+                ),
+                Define(
                     "report",
                     "Collect objects, events and logs for a bug report",
                     ReportCommand.RunAsync,
@@ -100,7 +106,12 @@ static class CommandGroups
         new(
             "Back up and restore",
             [
-                Define("backup", "Take a full backup now", BackupCommands.CreateAsync, [Name, .. WaitFlags]),
+                Define(
+                    "backup",
+                    "Take a full backup now",
+                    BackupCommands.CreateAsync,
+                    [Name, BackupCommands.Verify, .. WaitFlags]
+                ),
                 Define(
                     "restore-cluster",
                     "Replace all data of the cluster with a backup, or recover from a quorum loss",

@@ -41,6 +41,8 @@ public static class RuleList
         // StatefulSets are adopted first. Later rules would otherwise see members without a StatefulSet.
         new("Adopt", GuardRules.OrphanedMembers) { Blocking = Blocking.Always },
         new("AdoptOthers", GuardRules.Orphans),
+        // Pods are labeled before a Service selects by that label, and also while a restore or a repair stops them.
+        new("Routing", Routing.LabelPods) { RunsWhilePaused = true },
         // Carry out a StoreRestore. It is how a user recovers a broken cluster, so it precedes the rules that halt for
         // such a cluster, and those that would recreate the members that it stops.
         new(RuleNames.Restore, RestoreRules.Begin),

@@ -515,7 +515,9 @@ groups:
           description: The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
           runbook_url: operator/docs/runbooks.md#storebackupmissing
       - alert: StoreBackupFailing
-        expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
+        expr: >-
+          sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
+          and sum by (namespace, cluster, reason) (increase(store_backup_failures_total[5m])) > 0
         for: 10m
         labels:
           severity: warning

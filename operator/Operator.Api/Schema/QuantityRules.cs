@@ -73,7 +73,10 @@ public sealed class ResourceRulesAttribute : RulesAttribute
     }
 }
 
-/// <summary>Enforces the minimum memory limit, below which a member refuses to start.</summary>
+/// <summary>
+/// Enforces the minimum memory limit, below which a member does not start. A backup agent needs as much, because
+/// restore verification opens the database.
+/// </summary>
 public sealed class MemberMemoryAttribute : RulesAttribute
 {
     public const string Min = "256Mi";
@@ -83,7 +86,7 @@ public sealed class MemberMemoryAttribute : RulesAttribute
             new(
                 "!has(self.limits) || !('memory' in self.limits)"
                     + $" || !{QuantityRules.Parse("self.limits['memory']")}.isLessThan(quantity('{Min}'))",
-                $"limits.memory must be at least {Min}, the minimum for a member"
+                $"limits.memory must be at least {Min}, the minimum for a member or its backup agent"
             ),
         ];
 }

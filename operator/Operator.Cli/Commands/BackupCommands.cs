@@ -6,12 +6,21 @@ namespace Operator.Cli.Commands;
 
 static class BackupCommands
 {
+    public static readonly Option<bool> Verify = new("--verify") { Description = "Test-restore the new backup" };
+
     public static async Task CreateAsync(Invocation run)
     {
         var cluster = await run.GetClusterAsync();
         if (cluster.Spec.Backup is null)
             throw new PluginException(NotConfigured(cluster));
-        var request = new StoreBackup { Spec = new() { ClusterRef = new() { Name = cluster.Name() } } };
+        var request = new StoreBackup
+        {
+            Spec = new()
+            {
+                ClusterRef = new() { Name = cluster.Name() },
+                Verify = run.Parsed.GetValue(Verify),
+            },
+        };
         request.Metadata.GenerateName = $"{cluster.Name()}-";
         await OperationProgress.FollowAsync(run, await run.Kubectl.CreateAsync(request), "created", now =>
             now.Status switch
@@ -61,12 +70,18 @@ static class BackupCommands
     static void Print(StoreCluster cluster, IEnumerable<StoreBackup> backups, IEnumerable<StoreRestore> restores)
     {
         var window = cluster.Status?.Backup;
-        if (window is { RecoverableFrom: var from, RecoverableUntil: { } until })
-            Terminal.Print(
-                $"{window.Location}: you can restore to any point in time from {Period(from, until)} or later"
-            );
-        else
-            Terminal.Print(cluster.Spec.Backup is null ? NotConfigured(cluster) : "No backup can be restored yet.");
+        Terminal.Print(
+            window switch
+            {
+                _ when cluster.Spec.Backup is null => NotConfigured(cluster),
+                null => "The backups have not been inspected.",
+                { RecoverableUntil: null } => "No backup can be restored yet.",
+                { RecoverableFrom: null } =>
+                    $"{window.Location}: you can restore revision {window.RecoverableRevision}",
+                _ => $"{window.Location}: you can restore to any point in time from"
+                    + $" {Period(window.RecoverableFrom, window.RecoverableUntil)} or later",
+            }
+        );
         foreach (var older in window?.OlderRecoveryPoints ?? [])
             Terminal.Print($"  Older recovery window: {Period(older.From, older.Until)}");
         if (Conditions.Find(cluster.Status?.Conditions, ConditionTypes.BackupReady) is { Status: not "True" } problem)

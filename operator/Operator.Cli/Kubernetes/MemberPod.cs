@@ -9,7 +9,7 @@ namespace Operator.Cli.Kubernetes;
 /// </summary>
 sealed record MemberPod(MemberName Member, V1Pod Pod)
 {
-    public bool Ready => Pod.Metadata.DeletionTimestamp is null && Conditions.Find(Pod, "Ready")?.Status == "True";
+    public bool Ready => Pod.Metadata.DeletionTimestamp is null && PodHealth.IsStoreReady(Pod);
 
     public static string Selector(StoreCluster cluster) => $"{Labels.Cluster}={cluster.Name()}";
 

@@ -13,13 +13,17 @@ static class CertificateSigner
     const string ServerPurpose = "1.3.6.1.5.5.7.3.1",
         ClientPurpose = "1.3.6.1.5.5.7.3.2";
 
+    /// <summary>The 64 characters that RFC 5280 allows in a common name, less the random suffix.</summary>
+    const int MaxCANameLength = 55;
+
     /// <summary>Creates a self-signed CA that can sign only leaf certificates.</summary>
     public static Certificate CreateCA(string name, TimeSpan validity, DateTime now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         // During a CA rotation, a cluster trusts two CAs. The random suffix lets administrators distinguish them.
+        var suffix = RandomNumberGenerator.GetHexString(8, lowercase: true);
         var request = new CertificateRequest(
-            $"CN={name} {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}",
+            $"CN={name[..Math.Min(name.Length, MaxCANameLength)]} {suffix}",
             key,
             HashAlgorithmName.SHA256
         );

@@ -57,6 +57,7 @@ sealed class FullBackupRequester(
             address,
             member,
             status.PreviousFullBackup ?? "",
+            verify: status.Id,
             login?.Password,
             cancellation
         );

@@ -72,6 +72,7 @@ sealed class AgentClient(MemberDialer dial)
     /// <summary>Requests a full backup that is newer than <paramref name="after"/>.</summary>
     /// <param name="agent">The agent's control endpoint.</param>
     /// <param name="after">The ID of the latest full backup, or an empty string if none exists.</param>
+    /// <param name="verify">The ID of the new backup, once it exists and awaits a restore verification.</param>
     /// <param name="password">
     /// The agent's password, if authentication is enabled. Only an HMAC that is derived from it is sent.
     /// </param>
@@ -79,11 +80,13 @@ sealed class AgentClient(MemberDialer dial)
         MemberEndpoint agent,
         MemberName member,
         string after,
+        string? verify,
         string? password,
         CancellationToken cancellation
     )
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}/full?after={after}"));
+        var query = verify is null ? $"after={after}" : $"after={after}&verify={Uri.EscapeDataString(verify)}";
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}/full?{query}"));
         if (password is not null)
             request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Sign(password, after));
         return await SendAsync(

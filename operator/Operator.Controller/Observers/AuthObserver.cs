@@ -46,7 +46,7 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
             return new(null, null, error.NotFound ? null : error.ToString());
         var secret = response.Value!;
         // An attacker could create the Secret in advance to choose the password of the operator's user.
-        return view.Owns(secret) || RetainedData.IsOrphan(view, secret)
+        return view.Manages(secret) || RetainedData.IsOrphan(view, secret)
             ? new(secret.Metadata.Uid, OwnedSecret.Text(secret, SystemUser.Key), null) { Secret = secret }
             : new(
                 null,

@@ -7,8 +7,9 @@ namespace Operator.Core.Auth;
 static class AuthRules
 {
     /// <summary>
-    /// Records in the status that the operator manages authentication, and then creates the operator's Secret. This
-    /// rule runs before any member is created, because members need the Secret to start (see <see cref="MemberAuth"/>).
+    /// Records in the status that the operator manages authentication, and then creates the login Secrets. This rule
+    /// runs before any member is created. Members need the operator's Secret to start (see <see cref="MemberAuth"/>),
+    /// and the kubelet takes minutes to add the agents' Secret to a running pod.
     /// </summary>
     public static Decision? Prepare(Diagnosis diagnosis) =>
         diagnosis.View switch
@@ -19,6 +20,9 @@ static class AuthRules
                 : new Decision.Halt(AuthReasons.OperatorSecretUnreadable, ReadErrorMessage(view, error)),
             { Status.Auth: null } => new ManageAuth(),
             { Auth.LoginSecretUid: null } => new CreateLogin(SystemUser.Operator),
+            { Spec.Backup: not null, Auth.Agents: { SecretUid: null, SecretError: null } } => new CreateLogin(
+                SystemUser.Agents
+            ),
             _ => null,
         };
 

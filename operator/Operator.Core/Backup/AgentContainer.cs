@@ -9,7 +9,7 @@ namespace Operator.Core.Backup;
 
 /// <summary>
 /// Adds the backup agent sidecar to a member's pod. It uses the store image and has no Kubernetes token. It has no
-/// readiness probe, so that backup failures never make a member unready.
+/// readiness probe, so that the pod stays ready while backups fail.
 /// </summary>
 public static class AgentContainer
 {
@@ -34,6 +34,7 @@ public static class AgentContainer
         [
             $"--location={mounts.Location}",
             .. mounts.Arguments(),
+            NameArgument(cluster),
             .. ScheduleArguments(backup),
             .. ConnectionArguments(cluster),
             "--scratch-dir=/scratch",
@@ -63,7 +64,6 @@ public static class AgentContainer
         pod.AddVolumes([new V1Volume { Name = Scratch, EmptyDir = scratch }, .. mounts.Volumes()]);
         if (cluster.Spec.IsAuthRequested)
         {
-            // The Secret is created once authentication is enabled, and the agent waits for it.
             pod.AddVolumes(BackupMounts.Secret(Login, SystemUser.Agents.SecretOf(cluster.Name()), SystemUser.Key));
             agent.VolumeMounts.Add(PodVolumes.ReadOnly(Login, LoginDirectory));
         }
@@ -106,7 +106,12 @@ public static class AgentContainer
     internal static string DescribeFailure(BackupSpec backup, AgentFailure failure) =>
         PodVolumes.ReplaceSecretPaths(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
 
-    static BackupMounts MountsOf(BackupSpec backup) => new("backup", backup.Target, backup.EncryptionKeySecret);
+    /// <summary>Returns the argument that identifies the backups of a StoreCluster, even if it is recreated.</summary>
+    internal static string NameArgument(StoreCluster cluster) =>
+        $"--cluster-name={cluster.Namespace()}/{cluster.Name()}";
+
+    internal static BackupMounts MountsOf(BackupSpec backup) =>
+        new("backup", backup.Target, backup.EncryptionKeySecret);
 
     static IEnumerable<string> ScheduleArguments(BackupSpec backup)
     {

@@ -12,13 +12,13 @@ public sealed record AgentReport
     public string? Location { get; init; }
 
     /// <summary>
-    /// The cluster ID. It is empty until the agent has scanned the backup target. Until then, the agent reports no
-    /// backups.
+    /// The cluster ID. It is empty until the agent has scanned the backup target, for which it needs its member. Until
+    /// then, the backups are unknown.
     /// </summary>
     public string? ClusterId { get; init; }
 
     [JsonIgnore]
-    public bool HasScanned => !string.IsNullOrEmpty(ClusterId);
+    public bool HasScanned => !string.IsNullOrEmpty(ClusterId) || RecoverableTo is not null;
 
     /// <summary>
     /// The directory of the cluster's backups in the backup target. Its name consists of the cluster ID and the
@@ -89,6 +89,7 @@ public sealed record AgentReport
     [JsonIgnore]
     public bool HasInspected =>
         Active
+        && HasScanned
         && !(LastFailure is { } failure && AccessFailures.Contains(failure.Reason) && failure.At > RecoverableTo);
 
     /// <summary>
@@ -153,9 +154,9 @@ static class AgentReports
     ) => agents.OrderBy(pair => pair.Key.Number);
 
     /// <summary>
-    /// Returns the report that determines what can be restored, or <c>null</c> if no agent responds. The active agent's
-    /// report is used, unless most agents report an earlier recovery point. A difference of up to one minute is
-    /// tolerated, because the active agent scans more often than the others.
+    /// Returns the report that determines what can be restored, or <c>null</c> if that is unknown because too few
+    /// agents have scanned the backup target. The active agent's report is used, unless most agents report an earlier
+    /// recovery point. A difference of up to one minute is tolerated, because the active agent scans more often.
     /// </summary>
     /// <remarks>
     /// A single agent's claim that backups are healthy is not trusted, because of this scenario:
@@ -166,28 +167,30 @@ static class AgentReports
     {
         static DateTimeOffset Until(AgentReport agent) => agent.RecoverableTo ?? DateTimeOffset.MinValue;
         var all = agents.ByNumber().Select(pair => pair.Value).ToList();
-        // An agent that has just started has no information yet.
-        var scanned = all.Where(agent => agent.HasScanned || agent.RecoverableTo is not null).ToList();
-        var candidates = 2 * scanned.Count < all.Count ? all : scanned;
-        var median = candidates.OrderByDescending(Until).ElementAtOrDefault(candidates.Count / 2);
+        var scanned = all.FindAll(agent => agent.HasScanned);
+        if (scanned.Count == 0 || 2 * scanned.Count < all.Count)
+            return null;
+        var median = scanned.OrderByDescending(Until).ElementAt(scanned.Count / 2);
         return
-            all.Where(agent => agent.HasInspected).MinBy(Until) is { } inspected
-            && (median is null || Until(inspected) <= Until(median) + TimeSpan.FromMinutes(1))
+            scanned.Where(agent => agent.HasInspected).MinBy(Until) is { } inspected
+            && Until(inspected) <= Until(median) + TimeSpan.FromMinutes(1)
             ? inspected
             : median;
     }
 
     /// <summary>
     /// Returns a report that matches what most agents report about the backups. Agents are expected to agree, because
-    /// they all scan the same location. <see cref="TrustedReport"/> is used to break ties. Returns <c>null</c> if no
-    /// agent responds.
+    /// they all scan the same location. <see cref="TrustedReport"/> is used to break ties. Returns <c>null</c> if the
+    /// backups are unknown.
     /// </summary>
     public static AgentReport? MajorityReport(this IReadOnlyDictionary<MemberName, AgentReport> agents)
     {
-        var trusted = agents.TrustedReport();
+        if (agents.TrustedReport() is not { } trusted)
+            return null;
         return agents
             .ByNumber()
             .Select(pair => pair.Value)
+            .Where(agent => agent.HasScanned)
             .GroupBy(agent => (agent.Directory, agent.PublicKey, agent.FullBackups, agent.LastFull))
             .MaxBy(same => (same.Count(), same.Any(agent => ReferenceEquals(agent, trusted))))
             ?.First();
@@ -248,4 +251,8 @@ public sealed record AgentVerification(
     long Revision,
     string? Problem,
     bool WithoutPrivateKey = false
-);
+)
+{
+    /// <summary>The ID of the latest full backup when the verification started.</summary>
+    public string? FullBackup { get; init; }
+}

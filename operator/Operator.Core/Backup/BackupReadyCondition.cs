@@ -29,12 +29,9 @@ static class BackupReadyCondition
         if (view.AwaitsData)
             return ConditionValue.Unknown(ReplicationReasons.Copying, "the standby has no data to back up yet");
         var rpo = TimeSpan.FromSeconds(backup.RecoveryPointSeconds);
-        var hasReports = view.Backup.Agents.Count > 0;
-        // If no agent responds, existing backups remain valid, but the operator cannot determine whether new backups
-        // are being taken.
-        var until = hasReports
-            ? view.Backup.Agents.TrustedReport()!.RecoverableTo?.UtcDateTime
-            : view.Status.Backup?.RecoverableUntil;
+        var trusted = view.Backup.Agents.TrustedReport();
+        // Existing backups remain valid while the agents cannot inspect them.
+        var until = trusted is null ? view.Status.Backup?.RecoverableUntil : trusted.RecoverableTo?.UtcDateTime;
         if (until is not null && MissingKey(view, backup) is { } lost)
             return lost;
         if (Misconfiguration(view, until) is { } misconfiguration)
@@ -43,9 +40,7 @@ static class BackupReadyCondition
                 $"backups have stopped: {AgentContainer.DescribeFailure(backup, misconfiguration)}"
             );
         if (until is null)
-            return hasReports
-                ? NoBackup(view)
-                : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding");
+            return NoRecoveryPoint(view, rpo, isInspected: trusted is not null);
         // If the recovery point has a future timestamp, its age cannot be determined.
         if (view.IsInFuture(until))
             return ConditionValue.False(
@@ -54,18 +49,18 @@ static class BackupReadyCondition
                     + $" members or the operator"
             );
         if (view.ObservedAt - until > rpo)
-            return RpoExceeded(view, backup, until.Value, hasReports);
+            return RpoExceeded(view, backup, until.Value);
         if (FailedVerification(view) is { } verification)
             return ConditionValue.False(
                 BackupReasons.VerificationFailed,
                 $"restore verification of the latest backup failed at {verification.Time:u}: {verification.Message}"
             );
-        return hasReports
+        return trusted is not null
             ? ConditionValue.True(
                 BackupReasons.Recoverable,
                 $"all writes acknowledged more than {Lifetime.Format(backup.RecoveryPointSeconds)} ago can be restored"
             )
-            : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding");
+            : NotInspected(view);
     }
 
     /// <summary>
@@ -100,19 +95,35 @@ static class BackupReadyCondition
             ? view.Backup.Agents.LastFailure()
             : null;
 
-    static ConditionValue NoBackup(ClusterView view) =>
-        view.Backup.Agents.LastFailure() is { } failure
-            ? ConditionValue.False(
+    static ConditionValue NoRecoveryPoint(ClusterView view, TimeSpan rpo, bool isInspected)
+    {
+        // A new cluster rejects its agents until it has started and their user exists.
+        var isNew = view.ObservedAt - view.Status.BootstrappedAt < rpo;
+        if (view.Backup.Agents.LastFailure() is { } failure && !(isNew && failure.Reason == Reason.Unreachable))
+            return ConditionValue.False(
                 failure.Reason,
-                $"no backup exists: {AgentContainer.DescribeFailure(view.Spec.Backup!, failure)}"
-            )
-            : ConditionValue.Unknown(BackupReasons.FirstBackup, "the first full backup is in progress");
+                (isInspected ? "no backup exists: " : "the backups cannot be inspected: ")
+                    + AgentContainer.DescribeFailure(view.Spec.Backup!, failure)
+            );
+        return isInspected
+            ? ConditionValue.Unknown(BackupReasons.FirstBackup, "the first full backup is in progress")
+            : NotInspected(view);
+    }
 
-    static ConditionValue RpoExceeded(ClusterView view, BackupSpec backup, DateTime until, bool hasReports)
+    static ConditionValue NotInspected(ClusterView view) =>
+        view.Backup.Agents.Count == 0
+            ? ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding")
+            : ConditionValue.Unknown(
+                Reason.NotObserved,
+                "the agents have not inspected the backups yet"
+                    + BackupRun.LastFailureSuffix(view.Cluster, view.Backup.Agents)
+            );
+
+    static ConditionValue RpoExceeded(ClusterView view, BackupSpec backup, DateTime until)
     {
         var behind =
             $"the latest recovery point, {until:u}, is older than recoveryPointSeconds ({backup.RecoveryPointSeconds})";
-        if (!hasReports)
+        if (view.Backup.Agents.Count == 0)
             return ConditionValue.False(
                 BackupReasons.BackupAgentUnreachable,
                 $"{behind}, and no backup agent is responding"

@@ -24,8 +24,10 @@ static class BackupReport
         var fresh = new BackupStatus
         {
             Location = trusted.Location,
+            BackupSetId = majority.Incarnation,
             PublicKey = majority.PublicKey,
-            RecoverableFrom = TruncateToSeconds(trusted.RecoverableFrom),
+            // Agents round the start up to a whole second, which the end may not have reached yet.
+            RecoverableFrom = trusted.RecoverableFrom > until ? null : TruncateToSeconds(trusted.RecoverableFrom),
             OlderRecoveryPoints = Older(trusted),
             RecoverableUntil = TruncateToSeconds(until),
             RecoverableRevision = until is null ? null : trusted.RecoverableRevision,

@@ -13,7 +13,8 @@ namespace Operator.Core.Backup;
 ///    backup is the latest, or agree that none exists. The status then changes to Running and records that backup.
 /// 2. Every reconcile requests a newer full backup from an agent. The request is idempotent, so the agent takes only
 ///    one backup.
-/// 3. A newer full backup appears, and the status records it.
+/// 3. A newer full backup appears, and the status records it. With spec.verify, the requests continue until an agent
+///    reports a restore verification of that backup.
 /// After a crash, the next reconcile resumes from the recorded status. A full backup that was already running at the
 /// time of the request also satisfies the request, because subsequent incremental backups cover any later writes.
 /// </remarks>
@@ -57,23 +58,20 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             MajorityReport(agents, cluster) is { LastFull: { } full } newest
             && IsNewer(full, status.PreviousFullBackup, started)
         )
-            return new BackupRun(Succeed(status, newest, full, now));
+        {
+            status = Record(status, newest, full);
+            var verification = VerificationOf(full, agents);
+            if (backup.Spec.Verify != true || verification is { Problem: null })
+                return new BackupRun(Succeed(status, now));
+            if (verification is not null)
+                return new BackupRun(Fail(status, $"restore verification failed: {verification.Problem}", now));
+        }
+        var progress = ProgressMessage(status, cluster, agents, requestError);
         if (now - started >= TimeSpan.FromSeconds(backup.Spec.TimeoutSeconds))
             return new BackupRun(
-                Fail(
-                    status,
-                    $"the backup did not complete within {backup.Spec.TimeoutSeconds} s:"
-                        + $" {ProgressMessage(cluster, agents, requestError)}",
-                    now
-                )
+                Fail(status, $"the backup did not complete within {backup.Spec.TimeoutSeconds} s: {progress}", now)
             );
-        return new BackupRun(
-            status with
-            {
-                Message = ProgressMessage(cluster, agents, requestError),
-            },
-            SelectAgent(agents)
-        );
+        return new BackupRun(status with { Message = progress }, SelectAgent(agents));
     }
 
     /// <summary>
@@ -192,12 +190,25 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             CompletedAt = now,
         };
 
-    static StoreBackupStatus Succeed(StoreBackupStatus status, AgentReport newest, AgentBackup full, DateTime now) =>
+    static StoreBackupStatus Succeed(StoreBackupStatus status, DateTime now) =>
         status with
         {
             Phase = StoreBackupStatus.Succeeded,
             Message = null,
             CompletedAt = now,
+        };
+
+    /// <summary>Returns the restore verification of a full backup. A failure takes precedence over a success.</summary>
+    static AgentVerification? VerificationOf(AgentBackup full, IReadOnlyDictionary<MemberName, AgentReport> agents) =>
+        agents
+            .ByNumber()
+            .Select(pair => pair.Value.LastVerification)
+            .Where(result => result?.FullBackup == full.Id)
+            .MinBy(result => result!.Problem is null);
+
+    static StoreBackupStatus Record(StoreBackupStatus status, AgentReport newest, AgentBackup full) =>
+        status with
+        {
             // The incarnation keeps a restore of this StoreBackup from using the backups of a clone with the same
             // cluster ID.
             BackupSetId = newest.Incarnation ?? status.ClusterId,
@@ -237,15 +248,20 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             .FirstOrDefault();
 
     static string ProgressMessage(
+        StoreBackupStatus status,
         StoreCluster? cluster,
         IReadOnlyDictionary<MemberName, AgentReport> agents,
         string? requestError
     ) =>
         agents.Count == 0 ? "no backup agent is responding"
         : requestError is not null ? $"the backup request failed: {requestError}"
+        : status.Id is not null ? "the restore verification is in progress"
         : $"the backup is in progress{LastFailureSuffix(cluster, agents)}";
 
-    static string LastFailureSuffix(StoreCluster? cluster, IReadOnlyDictionary<MemberName, AgentReport> agents) =>
+    internal static string LastFailureSuffix(
+        StoreCluster? cluster,
+        IReadOnlyDictionary<MemberName, AgentReport> agents
+    ) =>
         agents.LastFailure() is not { } failure ? ""
         : cluster?.Spec.Backup is { } backup ? $"; last failure: {AgentContainer.DescribeFailure(backup, failure)}"
         : $"; last failure: {failure.Message}";

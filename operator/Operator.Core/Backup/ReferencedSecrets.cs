@@ -182,13 +182,14 @@ public static class ReferencedSecrets
             : null;
 
     /// <summary>
-    /// Returns whether the content has a key format that the agent accepts. RSA keys are left to the agent to validate.
+    /// Returns whether the content has a key format that the agent accepts. RSA keys and lists of keys, which both
+    /// contain a line of hyphens, are left to the agent to validate.
     /// </summary>
     static bool IsKey(byte[] content)
     {
         var text = Encoding.ASCII.GetString(content).Trim();
         return content.Length == KeyBytes
-            || text.Contains("-----BEGIN", StringComparison.Ordinal)
+            || text.Contains("---", StringComparison.Ordinal)
             || (text.Length == 2 * KeyBytes && text.All(char.IsAsciiHexDigit))
             || (Convert.TryFromBase64String(text, new byte[KeyBytes], out var count) && count == KeyBytes);
     }

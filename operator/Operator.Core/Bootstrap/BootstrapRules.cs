@@ -282,7 +282,11 @@ static class BootstrapRules
             return dryRun is Decision.Decline rejected ? new Decision.Halt(rejected.Reason, rejected.Message) : dryRun;
         if (!ChildObject.IsCurrent(seed.StatefulSet, rendered) || !seed.HasDesiredTemplate)
             return new Step.Apply(rendered);
-        if (seed is { Outdated: true, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod })
+        // The source of the data is not part of the template's fingerprint, but a correction must also take effect.
+        if (
+            seed is { Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod }
+            && (seed.Outdated || (seed.Health.CannotStart && PodRevision.IsSuperseded(seed.StatefulSet, pod)))
+        )
             return new Step.DeletePod(pod, "the pod runs an outdated template and is not ready");
         if (MigrationRules.Reconcile(view, seed, rendered.Spec.Template.Spec) is { } migrationStep)
             return migrationStep;
@@ -333,7 +337,8 @@ static class BootstrapRules
     static bool IsRestoring(MemberHealth member) =>
         member.StatefulSet?.Spec.Template.Spec.InitContainers?.Any(container =>
             container.Name == ContainerNames.Restore
-        ) == true;
+        ) == true
+        && !BootstrapMode.ChecksForBackups(member.StatefulSet.Spec.Template.Spec);
 
     static bool HasJoined(MemberHealth member) =>
         member.StatefulSet is not null

@@ -26,13 +26,14 @@ public static class RestoreContainer
     public static void AddTo(PodBuilder pod, MemberIdentity member)
     {
         var cluster = pod.Cluster;
-        // Status contains the restore source with any StoreBackup reference already resolved.
-        if (
-            member.Mode.Kind != BootstrapKind.Seed
-            || (cluster.Status?.Restore ?? cluster.Spec.Bootstrap?.Restore) is not { } restore
-        )
+        if (member.Mode.Kind != BootstrapKind.Seed)
             return;
-        var mounts = RestoreMounts.Build(ContainerNames.Restore, restore, pod.Platform);
+        // Status contains the restore source with any StoreBackup reference already resolved.
+        var mounts = (cluster.Status?.Restore ?? cluster.Spec.Bootstrap?.Restore) is { } restore
+            ? RestoreMounts.Build(ContainerNames.Restore, restore, pod.Platform)
+            : ExistingBackups.Mounts(pod);
+        if (mounts is null)
+            return;
         var container = pod.NewContainer(ContainerNames.Restore, "snapshot", "restore");
         container.Args =
         [

@@ -11,7 +11,8 @@ static class RestoreReport
     /// that could destroy existing data. The StoreRestore provides its own advice instead.
     /// </summary>
     public static string Advice(ClusterView view, MemberHealth failed) =>
-        failed.Health.Reason != Reason.RestoreFailed ? ""
+        failed.Health.Reason == Reason.BackupCheckFailed ? ExistingBackups.Advice(view)
+        : failed.Health.Reason != Reason.RestoreFailed ? ""
         : view.Status.InPlaceRestore is not null ? ". The restore will be retried"
         : ". The restore will be retried; to restore from another source, delete this StoreCluster and apply it with a"
             + " different spec.bootstrap.restore";

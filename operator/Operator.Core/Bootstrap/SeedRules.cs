@@ -56,7 +56,7 @@ static class SeedRules
     /// </summary>
     static bool HasNeverServed(V1Pod pod, V1PersistentVolumeClaim claim) =>
         pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= MaxCreationGap
-        && Conditions.Find(pod, "Ready")?.Status != "True"
+        && !Conditions.IsReady(pod)
         && PodHealth.StoreStatus(pod)
             is null
                 or { Started: not true, Ready: false, RestartCount: 0, LastState: null or { Terminated: null } };

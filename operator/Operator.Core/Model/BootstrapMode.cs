@@ -37,6 +37,15 @@ public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
     /// <summary>The flag that makes the store remove all other members at startup.</summary>
     public const string ForceFlag = "--force-new-cluster=true";
 
+    /// <summary>The flag of a restore container that lets the seed start empty if no backups exist.</summary>
+    public const string ExistingBackupsFlag = "--existing-backups=";
+
+    /// <summary>Returns whether the pod's restore container has <see cref="ExistingBackupsFlag"/>.</summary>
+    public static bool ChecksForBackups(V1PodSpec? pod) =>
+        (pod?.InitContainers ?? [])
+            .SelectMany(container => container.Args ?? [])
+            .Any(argument => argument.StartsWith(ExistingBackupsFlag, StringComparison.Ordinal));
+
     /// <summary>Returns the mode for a newly added member, which lists all members including itself.</summary>
     public static BootstrapMode Join(MemberList membership, string @namespace) =>
         new(

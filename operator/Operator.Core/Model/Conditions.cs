@@ -38,6 +38,8 @@ public static class Conditions
     public static V1PodCondition? Find(V1Pod pod, string type) =>
         pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);
 
+    public static bool IsReady(V1Pod pod) => Find(pod, "Ready")?.Status == "True";
+
     /// <summary>
     /// Builds a condition whose lastTransitionTime changes only when its status changes. Otherwise every reconcile
     /// would update the object, and every update would trigger another reconcile.

@@ -203,6 +203,10 @@ public static class Labels
 {
     public const string Cluster = "storecluster.io/cluster";
     public const string Member = "storecluster.io/member";
+
+    /// <summary>The pod label that is false while <c>Routing</c> keeps clients away from a member.</summary>
+    public const string Routed = "storecluster.io/routed";
+
     public const string ManagedBy = "app.kubernetes.io/managed-by";
     public const string Operator = "store-operator";
     public const string ManagedByOperator = $"{ManagedBy}={Operator}";

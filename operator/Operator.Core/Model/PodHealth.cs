@@ -55,6 +55,9 @@ public static class PodHealth
             _ => false,
         };
 
+    /// <summary>Returns whether the pod is ready, or only a sidecar keeps it from being ready.</summary>
+    public static bool IsStoreReady(V1Pod pod) => Conditions.IsReady(pod) || Sidecars.Unready(pod) is not null;
+
     public static bool IsRunning(V1Pod pod) => StoreStatus(pod)?.Started == true;
 
     /// <summary>
@@ -94,7 +97,7 @@ public static class PodHealth
                 $"pod {member.Pod} cannot be scheduled. Provide a suitable node and volume, or revert the last spec"
                     + $" change. The scheduler reports: {unscheduled.Message}"
             );
-        if (Conditions.Find(pod, "Ready")?.Status == "True")
+        if (IsStoreReady(pod))
             return new Health(MemberState.Ready);
         if (container?.Started != true)
             return new Health(
@@ -105,24 +108,8 @@ public static class PodHealth
         return new Health(
             MemberState.NotReady,
             Reason.ReadinessFailed,
-            DescribeUnreadySidecar(pod, member) ?? $"pod {member.Pod} is running but fails its readiness probe"
+            $"pod {member.Pod} is running but fails its readiness probe"
         );
-    }
-
-    /// <summary>
-    /// Describes why a sidecar, such as the backup agent, is not ready. Returns <c>null</c> if the store itself is not
-    /// ready or all containers are ready.
-    /// </summary>
-    static string? DescribeUnreadySidecar(V1Pod pod, MemberName member)
-    {
-        var unready = pod.Status?.ContainerStatuses?.Where(status => status is { Ready: false }).ToList();
-        if (unready is not [var other, ..] || unready.Any(status => status.Name == "store"))
-            return null;
-        var resources = other.Name == ContainerNames.Agent ? "spec.backup.resources" : "resources";
-        var detail = (other.State?.Terminated ?? other.LastState?.Terminated) is { } ended
-            ? $"it {DescribeTermination(ended, resources)}{Tail(ended.Message)}"
-            : other.State?.Waiting?.Message ?? other.State?.Waiting?.Reason ?? "no reason was reported";
-        return $"pod {member.Pod}: the store is running, but container {other.Name} is not ready: {detail}";
     }
 
     /// <summary>
@@ -138,16 +125,18 @@ public static class PodHealth
             return null;
         if (restore.State?.Terminated is { ExitCode: 0 })
             return null;
+        var isCheck = BootstrapMode.ChecksForBackups(pod.Spec);
         if ((restore.State?.Terminated ?? restore.LastState?.Terminated) is { ExitCode: not 0 } failed)
             return new Health(
                 MemberState.Failed,
-                Reason.RestoreFailed,
-                $"pod {member.Pod} cannot restore the backup (exit code"
-                    + $" {failed.ExitCode}){Tail(TerminationMessage(failed, pod))}"
+                isCheck ? Reason.BackupCheckFailed : Reason.RestoreFailed,
+                $"pod {member.Pod} {(isCheck ? "does not start an empty cluster" : "cannot restore the backup")}"
+                    + $" (exit code {failed.ExitCode}){Tail(TerminationMessage(failed, pod))}"
             );
-        return restore.State?.Running is not null
-            ? new Health(MemberState.Starting, Reason.Restoring, $"pod {member.Pod} is restoring the backup")
-            : null;
+        return restore.State?.Running is null ? null
+            : isCheck
+                ? new Health(MemberState.Starting, Reason.Starting, $"pod {member.Pod} is reading the backup target")
+            : new Health(MemberState.Starting, Reason.Restoring, $"pod {member.Pod} is restoring the backup");
     }
 
     static string? TerminationMessage(V1ContainerStateTerminated restore, V1Pod pod) =>
@@ -277,9 +266,14 @@ public static class PodHealth
             }
             : health;
 
-    /// <summary>Returns the time at which the pod became ready, or <c>null</c> if it is not ready.</summary>
+    /// <summary>
+    /// Returns the time at which the store became ready, or <c>null</c> if it is not ready. While a sidecar is down,
+    /// Kubernetes records only when the store started.
+    /// </summary>
     public static DateTime? ReadySince(V1Pod? pod) =>
-        pod is not null && Conditions.Find(pod, "Ready") is { Status: "True" } ready ? ready.LastTransitionTime : null;
+        pod is null || !IsStoreReady(pod) ? null
+        : Conditions.IsReady(pod) ? Conditions.Find(pod, "Ready")!.LastTransitionTime
+        : StoreStatus(pod)!.State?.Running?.StartedAt;
 
     /// <summary>
     /// Returns the time at which the pod started failing, or <c>null</c> if it is ready. A crash-looping pod is
@@ -288,7 +282,7 @@ public static class PodHealth
     public static DateTime? FailingSince(V1Pod pod, Health health) =>
         Conditions.Find(pod, "Ready") switch
         {
-            { Status: "True" } => null,
+            _ when IsStoreReady(pod) => null,
             { LastTransitionTime: { } since } when health.Reason != Reason.CrashLooping => since,
             _ => pod.Metadata.CreationTimestamp,
         };

@@ -18,6 +18,10 @@ public static class PodRevision
         && !Accepted(set).Contains(revision)
         && Current(set) is not null;
 
+    /// <summary>Returns whether a new pod would differ from this one in any way.</summary>
+    internal static bool IsSuperseded(V1StatefulSet set, V1Pod pod) =>
+        pod.GetLabel(Label) is { } revision && Current(set) is { } current && revision != current;
+
     /// <summary>
     /// Returns the value of <see cref="Annotations.AcceptedRevisions"/> for the next write. Dropping a revision that a
     /// pod uses would restart a healthy member. Revisions are therefore dropped only after the StatefulSet controller

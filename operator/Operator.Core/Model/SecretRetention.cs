@@ -4,8 +4,8 @@ using k8s.Models;
 namespace Operator.Core.Model;
 
 /// <summary>
-/// Retains the CA Secrets and the application client Secret for as long as the cluster's data is retained, because
-/// clients keep copies of these certificates. Like PVCs, the Secrets have an owner reference only if
+/// Retains Secrets for as long as the cluster's data is retained. Clients keep copies of the CAs and the client
+/// certificate, and the data contains the operator's user. Like PVCs, the Secrets have an owner reference only if
 /// spec.storage.retentionPolicy.whenDeleted is Delete.
 /// </summary>
 /// <remarks>
@@ -16,6 +16,7 @@ public static class SecretRetention
 {
     public static bool Covers(string cluster, string secret) =>
         secret == SecretNames.Applications(cluster)
+        || secret == SecretNames.OperatorLogin(cluster)
         || TlsSides.All.Any(side => secret == SecretNames.CA(cluster, side));
 
     /// <summary>

@@ -10,9 +10,9 @@ namespace Operator.Core.Network;
 /// </summary>
 public static class ClientService
 {
-    public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client);
+    public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client, byLabel: false);
 
-    public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec) =>
+    public static V1Service Build(StoreCluster cluster, ClientServiceSpec spec, bool byLabel) =>
         ChildObject.Complete(
             cluster,
             new V1Service
@@ -32,7 +32,7 @@ public static class ClientService
                     ExternalTrafficPolicy = spec.ExternalTrafficPolicy,
                     Selector = Labels.Selector(cluster.Metadata.Name),
                     Ports = [Ports.ServicePort("client", Ports.Client)],
-                },
+                }.WithRouting(byLabel),
             }
         );
 
@@ -51,7 +51,7 @@ public static class ClientService
         return
             spec.Selector is { Count: > 0 } selector
             && view.Pods.Any(pod =>
-                Conditions.Find(pod, "Ready")?.Status == "True"
+                (spec.PublishNotReadyAddresses == true ? PodHealth.IsStoreReady(pod) : Conditions.IsReady(pod))
                 && selector.All(label => pod.GetLabel(label.Key) == label.Value)
             )
             ? null

@@ -55,7 +55,9 @@ static class MemberService
                 )
                 .Select(member => member.Name)
                 .ToList();
-        var missing = members.Select(member => ChildObject.Ensure(Build(view, member), view.Services)?.Step);
+        var missing = members.Select(member =>
+            ChildObject.Ensure(Build(view, member, Routing.IsByLabel(diagnosis)), view.Services)?.Step
+        );
         if (view.NextStep(missing.OfType<Step>()) is { } apply)
             return apply;
         if (
@@ -77,7 +79,7 @@ static class MemberService
         return view.IsBootstrapped ? decline : new Decision.Halt(decline.Reason, decline.Message);
     }
 
-    static V1Service Build(ClusterView view, MemberName member)
+    static V1Service Build(ClusterView view, MemberName member, bool byLabel)
     {
         var cluster = view.Cluster;
         // The Service is created early, because a member needs the Service's address before it restarts. The Service
@@ -100,7 +102,7 @@ static class MemberService
                     Type = spec.Type,
                     Selector = new Dictionary<string, string> { [Labels.Member] = selected },
                     Ports = [Ports.ServicePort("client", Ports.Client)],
-                },
+                }.WithRouting(byLabel),
             }
         );
     }

@@ -13,7 +13,7 @@ static class NetworkRules
         V1Service[] rendered =
         [
             PeerService.Build(view.Cluster),
-            ClientService.Build(view.Cluster, Exposure.ClientService(view)),
+            ClientService.Build(view.Cluster, Exposure.ClientService(view), Routing.IsByLabel(diagnosis)),
         ];
         return view.NextStep(
             rendered.Select(service => ChildObject.Ensure(service, view.Services)?.Step).OfType<Step>()

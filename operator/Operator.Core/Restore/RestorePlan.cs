@@ -2,6 +2,7 @@ using System.Globalization;
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
+using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
@@ -117,14 +118,15 @@ static class RestorePlan
     /// the same cluster ID and may share the backup target.
     /// </summary>
     static RestoreSpec WithIncarnation(RestoreSpec source, RestoreContext context) =>
-        source.BackupSetId is { } id
-        && id == context.Cluster!.Status!.ClusterId
-        && context.Agents.MajorityReport()?.Incarnation is { } own
+        source.BackupSetId is { } id && id == context.Cluster!.Status!.ClusterId && OwnBackupSet(context) is { } own
             ? source with
             {
                 BackupSetId = own,
             }
             : source;
+
+    static string? OwnBackupSet(RestoreContext context) =>
+        context.Agents.MajorityReport()?.Incarnation ?? context.Cluster!.Status!.Backup?.BackupSetId;
 
     /// <summary>
     /// Rejects a restore that uses the backup agents' Secret if that Secret contains no private key. This check must
@@ -148,11 +150,14 @@ static class RestorePlan
         var backup = context.Cluster.Spec.Backup;
         if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
             return null;
-        if (
-            context.Agents.TrustedReport() is not { } known
-            || (id != status.ClusterId && id != context.Agents.MajorityReport()?.Incarnation)
-        )
+        if (id != status.ClusterId && id != OwnBackupSet(context))
             return null;
+        // Agents need their members, so the window is unknown after a disaster. Only a cluster that still serves has
+        // something to lose if the restore container then finds no backup.
+        if (context.Agents.TrustedReport() is not { } known)
+            return Conditions.Find(status.Conditions, ConditionTypes.Available)?.Status == "True"
+                ? "waiting for the backup agents to inspect the backups; see the BackupReady condition"
+                : null;
         if (known.RecoverableTo is not { } until || known.RecoverableFrom is not { } first)
             return "waiting for the cluster's first backup";
         if (source.Revision > known.RecoverableRevision)

@@ -177,7 +177,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         && cluster.Spec.Backup is not null;
 
     static long? RevisionOf(RestoreContext context) =>
-        context.Agents.Count > 0
+        context.Agents.TrustedReport() is not null
             ? Median.Of(
                 context
                     .Agents.Values.Where(agent => agent.RecoverableTo is not null)

@@ -30,7 +30,7 @@ static class RestartRules
                 member is { Outdated: true, Pod.Metadata.DeletionTimestamp: null }
                 && member.Health.State != MemberState.Leaving
                 && PodHealth.IsStuck(member.Pod, member.Name, diagnosis.View.ObservedAt)
-                && IsSafeToRestart(diagnosis, member)
+                && (IsSafeToRestart(diagnosis, member) || CannotBecomeSafer(diagnosis, member))
             )
             .ToList();
         // The pod was created from a manually edited template, and the edit has since been reverted. Delete the pod
@@ -73,6 +73,22 @@ static class RestartRules
         var voters = membership.Members.Count(listed => !listed.Learner);
         return diagnosis.HealthyVoters.Count(other => other.Name != member.Name) >= MemberList.Quorum(voters);
     }
+
+    /// <summary>
+    /// Returns whether every other voter is voting or permanently lost. Waiting cannot make the restart of a stuck pod
+    /// safer then, because no member is added or replaced while the pod is stuck. A wrong readiness probe, for example,
+    /// could otherwise never be corrected.
+    /// </summary>
+    static bool CannotBecomeSafer(Diagnosis diagnosis, MemberHealth stuck) =>
+        diagnosis.View.Membership is not null
+        && diagnosis.Voters.All(other =>
+            other.Name == stuck.Name
+            || other is { Ready: true } or { Loss: not null, Health.State: MemberState.Failed }
+            || (
+                other is { Outdated: true, Report: { Leader: not 0, Recovering: false, Rebuilding: false } }
+                && other.Health.Reason == Reason.ReadinessFailed
+            )
+        );
 
     /// <summary>
     /// Performs a rolling update, one pod at a time. A pod is restarted only if every voter has been ready for the

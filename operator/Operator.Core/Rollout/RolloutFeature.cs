@@ -8,7 +8,7 @@ namespace Operator.Core.Rollout;
 sealed class RolloutFeature : Feature
 {
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
-        [ContainerResources.CheckMemoryLimit(cluster.Spec), UpdateWindows.Check(cluster.Spec.Update)];
+        [.. ContainerResources.CheckMemoryLimits(cluster.Spec), UpdateWindows.Check(cluster.Spec.Update)];
 
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,

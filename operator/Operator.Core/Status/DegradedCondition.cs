@@ -38,6 +38,9 @@ static class DegradedCondition
             { } down
         )
             return ConditionValue.True(down.Health.Reason, $"{tolerance}; {down.Health.Message}");
+        // Routing then depends on the operator, and the PodDisruptionBudget counts the pod as unavailable.
+        if (diagnosis.Members.Select(Sidecars.DescribeFailure).OfType<string>().FirstOrDefault() is { } sidecar)
+            return ConditionValue.True(Reason.SidecarNotReady, sidecar);
         // A lost member is removed before its replacement is ready, so the cluster stays degraded in the meantime.
         return
             ready < view.Spec.Replicas

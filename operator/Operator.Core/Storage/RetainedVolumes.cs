@@ -47,6 +47,7 @@ static class RetainedVolumes
             { Removed: not null } =>
                 "its member was removed, and the retention policy keeps the volumes of removed members",
             _ when mark.Token == view.Status.ClusterToken => "its member is not in the member list",
+            { ClusterId: null } => "left over from a bootstrap or restore that was not observed to complete",
             _ => "contains the data of a previous cluster with this name",
         };
 }

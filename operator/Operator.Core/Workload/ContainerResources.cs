@@ -53,15 +53,16 @@ public static class ContainerResources
     }
 
     /// <summary>
-    /// Returns an error if the memory limit is too low for a member to start. The CRD validates only spec.resources,
-    /// but spec.podTemplate can override those values.
+    /// Returns an error for each memory limit that is too low. The CRD validates only spec.resources and
+    /// spec.backup.resources, but spec.podTemplate can override those values.
     /// </summary>
-    internal static string? CheckMemoryLimit(StoreClusterSpec spec) =>
-        FromTemplate(spec, ContainerNames.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
-        && limit?.ToDouble() < new ResourceQuantity(MemberMemoryAttribute.Min).ToDouble()
-            ? $"spec.podTemplate: resources.limits.memory of container {ContainerNames.Store} must be at least"
-                + $" {MemberMemoryAttribute.Min}, the minimum for a member"
-            : null;
+    internal static IEnumerable<string> CheckMemoryLimits(StoreClusterSpec spec) =>
+        from container in new[] { ContainerNames.Store, ContainerNames.Agent }
+        where
+            FromTemplate(spec, container)?.Limits?.TryGetValue(Memory, out var limit) == true
+            && limit?.ToDouble() < new ResourceQuantity(MemberMemoryAttribute.Min).ToDouble()
+        select $"spec.podTemplate: resources.limits.memory of container {container} must be at least"
+            + $" {MemberMemoryAttribute.Min}, the minimum for a member or its backup agent";
 
     /// <summary>
     /// Returns a container's resources from spec.podTemplate. These resources also replace the defaults, because a

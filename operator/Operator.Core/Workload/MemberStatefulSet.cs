@@ -31,6 +31,7 @@ public static class MemberStatefulSet
     )
     {
         var labels = Labels.ForMember(member);
+        var podLabels = new Dictionary<string, string>(labels) { [Labels.Routed] = "true" };
         var builder = Template(features, cluster, image, platform);
         var added = InheritedMetadata.ForPods(cluster.Spec);
         var podAnnotations = new Dictionary<string, string>
@@ -92,7 +93,7 @@ public static class MemberStatefulSet
                     {
                         Metadata = new V1ObjectMeta
                         {
-                            Labels = UserLabels.Merge(labels, added?.Labels),
+                            Labels = UserLabels.Merge(podLabels, added?.Labels),
                             Annotations = UserLabels.Merge(podAnnotations, added?.Annotations),
                         },
                         Spec = pod,

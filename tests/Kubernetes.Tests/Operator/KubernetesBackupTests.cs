@@ -17,6 +17,9 @@ public sealed class KubernetesBackupTests
         Secret = "kept-backup",
         WrongSecret = "kept-wrong";
 
+    /// <summary>Lets a cluster start although it cannot read its backup target.</summary>
+    const string SkipBackupCheck = "\n  bootstrap: {existingBackups: Ignore}";
+
     static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(4);
 
     static readonly string[] Metrics =
@@ -38,7 +41,7 @@ public sealed class KubernetesBackupTests
         {
             await ObjectServer.CreateSecretAsync(Secret, "testsecret");
             await ObjectServer.CreateSecretAsync(WrongSecret, "guessed");
-            await ApplyAsync(Denied, 1, Backup(bucket, WrongSecret, Secret, Denied));
+            await ApplyAsync(Denied, 1, Backup(bucket, WrongSecret, Secret, Denied) + SkipBackupCheck);
             await ApplyAsync(Name, 1, Backup(bucket, Secret, Secret));
             await ReadyAsync(Name);
             var before = await StoreClusterFixture.UntilAsync(
@@ -56,7 +59,7 @@ public sealed class KubernetesBackupTests
             Assert.NotEqual(earlier, last);
             var revision = await RevisionAsync(Name);
             await BackUpNowAsync();
-            await WaitForFalseConditionAsync(Denied, "BackupReady", "BackupTargetDenied", "no backup exists");
+            await WaitForFalseConditionAsync(Denied, "BackupReady", "BackupTargetDenied", "cannot be inspected");
             await AssertBackupMetricsAsync();
             await AssertAlertFiresAndResolvesAsync(bucket);
             await WaitForScheduledBackupAsync();

@@ -42,6 +42,7 @@ public sealed class FieldTests
             "A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision",
         ["spec.bootstrap.etcd.switchOver"] =
             "The_cluster_serves_no_clients_while_following_etcd_and_switches_over_when_requested",
+        ["spec.bootstrap.existingBackups"] = "A_rebuilt_cluster_waits_for_a_decision_about_the_earlier_backups",
         ["spec.bootstrap.ignoreVolumesOf"] = "IgnoreVolumesOf_starts_an_empty_cluster_and_retains_the_old_volumes",
         ["spec.storage.retentionPolicy.whenDeleted"] =
             "The_StoreCluster_owns_its_PVCs_if_the_retention_policy_is_Delete",
@@ -117,6 +118,7 @@ public sealed class FieldTests
     static readonly Dictionary<string, string> OtherKindFields = new(StringComparer.Ordinal)
     {
         ["StoreBackup.clusterRef.name"] = "A_pending_backup_reports_what_it_is_waiting_for",
+        ["StoreBackup.verify"] = "A_backup_that_requests_a_verification_gets_its_result",
         ["StoreBackup.timeoutSeconds"] = "A_backup_fails_after_its_timeout_and_reports_the_cause",
         ["StoreBackupSchedule.clusterRef.name"] = "A_StoreBackupSchedule_creates_StoreBackups_that_are_deleted_with_it",
         ["StoreBackupSchedule.schedule"] = "A_due_run_creates_a_StoreBackup_named_after_the_scheduled_time",

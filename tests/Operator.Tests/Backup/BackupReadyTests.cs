@@ -26,6 +26,8 @@ public sealed class BackupReadyTests
             { "agents stopped responding, and the last report is recent", "Unknown BackupAgentUnreachable" },
             { "no backup exists yet", "Unknown FirstBackup" },
             { "no backup exists, and the credentials are rejected", "False BackupTargetDenied" },
+            { "a new cluster rejects its agent", "Unknown NotObserved" },
+            { "the cluster keeps rejecting its agent", "False Unreachable" },
             { "recent", "True Recoverable" },
             { "one agent is behind and others are not", "True Recoverable" },
             { "only the active agent knows that backups are missing", "False BackupLagging" },
@@ -83,7 +85,7 @@ public sealed class BackupReadyTests
 
     /// <summary>The agent reports a file path, but users need the name of the Secret.</summary>
     [Theory]
-    [InlineData(false, "no backup exists: ")]
+    [InlineData(false, "the backups cannot be inspected: ")]
     [InlineData(true, "backups have stopped: ")]
     public void An_invalid_key_Secret_is_reported_by_name_with_the_cause(bool backedUpBefore, string prefix)
     {
@@ -173,6 +175,23 @@ public sealed class BackupReadyTests
         Assert.Equal(first, StatusAfter(TimeSpan.FromSeconds(149)).Backup);
         Assert.Equal(World.Now.AddSeconds(150), StatusAfter(TimeSpan.FromSeconds(150)).Backup!.RecoverableUntil);
         Assert.Equal(World.Now.AddSeconds(-1), StatusAfter(TimeSpan.FromSeconds(-1)).Backup!.RecoverableUntil);
+    }
+
+    [Fact]
+    public void Agents_without_a_member_do_not_erase_the_recovery_window()
+    {
+        var known = Build(BackedUpWorld().Agent(1, RecentReport())).Backup!;
+        var later = Build(BackedUpWorld().Status(status => status with { Backup = known }).Agent(1, WithoutMember()));
+        Assert.Same(known, later.Backup);
+        Assert.Equal("Unknown", Condition(later).Status);
+    }
+
+    [Fact]
+    public void The_recovery_window_never_ends_before_it_begins()
+    {
+        var first = RecentReport() with { RecoverableFrom = Now.AddSeconds(1), RecoverableTo = Now.AddSeconds(0.4) };
+        var status = Build(BackedUpWorld().Agent(1, first)).Backup!;
+        Assert.Equal((null, World.Now), (status.RecoverableFrom, status.RecoverableUntil));
     }
 
     [Fact]
@@ -340,7 +359,11 @@ public sealed class BackupReadyTests
                         Backup = new BackupStatus { RecoverableUntil = World.Now.AddMinutes(-4) },
                     }
                 ),
-            "no backup exists yet" => BackedUpWorld().Agent(1, new AgentReport()),
+            "no backup exists yet" => BackedUpWorld().Agent(1, new AgentReport { ClusterId = "cafe" }),
+            "a new cluster rejects its agent" => BackedUpWorld()
+                .Status(status => status with { BootstrappedAt = World.Now.AddMinutes(-2) })
+                .Agent(1, WithoutMember()),
+            "the cluster keeps rejecting its agent" => BackedUpWorld().Agent(1, WithoutMember()),
             "no backup exists, and the credentials are rejected" => BackedUpWorld()
                 .Agent(1, new AgentReport())
                 .Agent(2, new AgentReport { LastFailure = new AgentFailure(Now, "Denied", "access denied") }),
@@ -434,6 +457,8 @@ public sealed class BackupReadyTests
             RecoverableTo = Now.AddHours(-1),
             LastFailure = new AgentFailure(Now, "Denied", "access denied"),
         };
+
+    static AgentReport WithoutMember() => new() { LastFailure = new(Now, "Member", "connection reset") };
 
     static AgentReport Verified(DateTimeOffset at, string? problem) =>
         RecentReport() with

@@ -310,6 +310,32 @@ public sealed class BackupRunTests
         );
     }
 
+    [Theory]
+    [InlineData(false, null, StoreBackupStatus.Running)]
+    [InlineData(true, null, StoreBackupStatus.Succeeded)]
+    [InlineData(true, "the hash differs", StoreBackupStatus.Failed)]
+    public void A_backup_that_requests_a_verification_gets_its_result(bool isOfNewBackup, string? problem, string phase)
+    {
+        var agents = Agents(New);
+        var active = new MemberName("orders", 2);
+        var result = new AgentVerification(New.Time, TimeSpan.Zero, New.Revision, problem)
+        {
+            FullBackup = isOfNewBackup ? New.Id : Old.Id,
+        };
+        agents[active] = agents[active] with { LastVerification = result };
+        var backup = Backup(Running());
+        var run = BackupRun.Decide(
+            backup with
+            {
+                Spec = backup.Spec with { Verify = true },
+            },
+            Cluster(),
+            agents,
+            World.Now
+        );
+        Assert.Equal((phase, New.Id), (run.Status.Phase, run.Status.Id));
+    }
+
     static StoreBackup Backup(StoreBackupStatus? status) =>
         new()
         {

@@ -428,6 +428,9 @@ tests:
         values: 0+1x40
       - series: store_backup_failures_total{namespace="shop",cluster="orders",pod="orders-2-0",reason="Unreachable"}
         values: 0 2x40
+      # Agents fail repeatedly while their members start.
+      - series: store_backup_failures_total{namespace="shop",cluster="orders",pod="orders-3-0",reason="Member"}
+        values: 0x17 9x22
     alert_rule_test:
       - { alertname: StoreBackupFailing, eval_time: 10m, exp_alerts: [] }
       - alertname: StoreBackupFailing

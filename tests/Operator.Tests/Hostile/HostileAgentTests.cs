@@ -71,6 +71,7 @@ public sealed class HostileAgentTests
             new MemberEndpoint("10.0.0.1", Ports.Client, "orders-1", Tls: null),
             new MemberName("orders", 1),
             "",
+            verify: null,
             password: null,
             TestContext.Current.CancellationToken
         );

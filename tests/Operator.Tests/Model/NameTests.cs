@@ -1,4 +1,5 @@
 using Operator.Api;
+using Operator.Controller.Certificates;
 using Operator.Core.Model;
 using Xunit;
 
@@ -51,5 +52,12 @@ public sealed class NameTests
                 new StoreClusterSpec { Version = version, Image = image },
                 "registry.example:5000/store:1.0"
             )
+        );
+
+    [Fact]
+    public void The_common_name_of_a_CA_has_at_most_64_characters() =>
+        Assert.Equal(
+            64,
+            CertificateSigner.CreateCA(new string('a', 114), TimeSpan.FromDays(1), World.Now).CommonName.Length
         );
 }

@@ -220,6 +220,7 @@ public sealed class RestoreTests
             Scenario.Cluster,
             Scenario.Spec(1) with
             {
+                Bootstrap = new() { ExistingBackups = BootstrapSpec.IgnoreBackups },
                 Storage = new StorageSpec
                 {
                     RetentionPolicy = new RetentionPolicySpec { WhenDeleted = RetentionPolicySpec.Delete },

@@ -189,6 +189,27 @@ public sealed class RestartTests
         Assert.Equal(restarted, world.Plan().Step is Step.DeletePod);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_template_with_which_all_members_vote_but_none_is_ready_is_replaced(int members)
+    {
+        var world = new World().Bootstrapped(members);
+        for (var number = 1; number <= members; number++)
+            world.Member(number, member =>
+            {
+                member.PodImage = OldImage;
+                member.PodReady = false;
+                member.Started = true;
+                member.UnreadyFor = TimeSpan.FromHours(1);
+            });
+        Assert.Equal("orders-1-0", RestartedPod(world));
+
+        world.Member(1, member => member.PodDeleting = true);
+        Assert.Null(world.Plan().Step);
+    }
+
     /// <summary>
     /// One of three members was removed for replacement during a rolling update. Until the third voter has been added,
     /// both remaining voters are needed for a quorum.

@@ -37,8 +37,7 @@ public sealed class AuthenticationTests
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.WithAuth(Scenario.Spec(1)), "backups"));
-        simulation.RunUntilSettled(Cluster);
+        simulation.ApplyBackedUp(Cluster, Scenario.WithAuth(Scenario.Spec(1)));
         Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Contains(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
@@ -251,6 +250,15 @@ public sealed class AuthenticationTests
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );
+    }
+
+    [Fact]
+    public void The_Secret_of_the_agents_exists_before_the_first_member()
+    {
+        using var simulation = new Simulation();
+        simulation.Apply("orders", Scenario.BackedUp(Scenario.WithAuth(Scenario.Spec(1)), "backups"));
+        simulation.RunUntil(() => simulation.HasMember("orders-1"), TimeSpan.FromMinutes(1), () => "no member exists");
+        Assert.NotNull(simulation.Table.Get("secrets", Simulation.Key("orders-agent-login")));
     }
 
     static Simulation CreateWithAuth()

@@ -185,7 +185,7 @@ public sealed class DataRetentionTests
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Empty(simulation.Table.List("statefulsets"));
         Assert.Equal(
-            ["orders-client-ca", "orders-client-tls", "orders-peer-ca", "root"],
+            ["orders-client-ca", "orders-client-tls", "orders-operator-login", "orders-peer-ca", "root"],
             simulation.Table.List("secrets").Select(secret => ObjectTable.KeyOf(secret).Name)
         );
     }

@@ -23,6 +23,9 @@ sealed record PodState(string Image)
 
     public bool JustCrashed { get; init; }
 
+    /// <summary>Whether the backup agent is in a crash loop, which makes the pod unready.</summary>
+    public bool AgentIsDown { get; init; }
+
     /// <summary>Whether the image cannot be pulled.</summary>
     public bool ImageIsMissing { get; init; }
 
@@ -45,10 +48,16 @@ sealed record PodState(string Image)
                     : "Running",
             ["conditions"] = new JsonArray(
                 Condition(pod, "PodScheduled", true, now),
-                Condition(pod, "Ready", Ready, now)
+                Condition(pod, "Ready", Ready && !AgentIsDown, now)
             ),
             ["containerStatuses"] = new JsonArray(Container()),
         };
+        if (AgentIsDown)
+        {
+            var agent = StatusOf(ContainerNames.Agent, ready: false, restarts: 3, Terminated(137, message: null));
+            status["containerStatuses"]!.AsArray().Add(agent);
+            status["conditions"]!.AsArray().Add(Condition(pod, "ContainersReady", false, now));
+        }
         if (InitContainer() is { } initial)
             status["initContainerStatuses"] = new JsonArray(initial);
         if ((Ip ?? MigrationIp) is { } ip)
@@ -96,10 +105,10 @@ sealed record PodState(string Image)
     JsonObject? InitContainer()
     {
         if (MigrationIp is not null)
-            return InitContainerStatus(ContainerNames.Migrate, ready: false, 0, Running());
+            return StatusOf(ContainerNames.Migrate, ready: false, 0, Running());
         return RestoreMessage is null
             ? null
-            : InitContainerStatus(
+            : StatusOf(
                 ContainerNames.Restore,
                 RestoreMessage.Length == 0,
                 Restarts,
@@ -107,7 +116,7 @@ sealed record PodState(string Image)
             );
     }
 
-    JsonObject InitContainerStatus(string name, bool ready, int restarts, JsonObject state) =>
+    JsonObject StatusOf(string name, bool ready, int restarts, JsonObject state) =>
         new()
         {
             ["name"] = name,

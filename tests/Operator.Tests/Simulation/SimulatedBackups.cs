@@ -20,8 +20,19 @@ sealed class SimulatedBackups(TimeProvider time)
     /// <summary>The buckets that exist and are accessible to agents.</summary>
     public HashSet<string> Buckets { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Whether buckets other than <see cref="Buckets"/> exist too, but are empty and read-only.</summary>
+    public bool ListsAnyBucket { get; set; }
+
     /// <summary>The URLs at which an etcd snapshot exists.</summary>
     public HashSet<string> Snapshots { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Returns whether a location can be listed and has no backups. Only S3 can be missing.</summary>
+    public bool IsEmpty(string location) =>
+        (
+            ListsAnyBucket
+            || !location.StartsWith("s3://", StringComparison.Ordinal)
+            || Buckets.Contains(new Uri(location).Host)
+        ) && fullBackups.Keys.All(backup => backup.Location != location);
 
     /// <summary>Returns the error output of <c>store snapshot restore</c>, or an empty string on success.</summary>
     public string Restore(string location) =>

@@ -42,6 +42,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>The exit code and message that the pods in <see cref="Crashing"/> report.</summary>
     public SimulatedExit CrashExit { get; set; } = new(1, "panic: simulated crash");
 
+    /// <summary>Whether all backup agents keep crashing.</summary>
+    public bool AgentsCrash { get; set; }
+
     readonly LocalVolumes volumes = new(table);
 
     public VolumeExpansion Expansion { get; } = new(table, time);
@@ -377,7 +380,8 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         // A pod does not start while its Secret is missing. The kubelet retries later.
         if (sandbox.Certificates?.Refresh(table, JitteredTimeAfter(20)) == false)
             return;
-        if (!Restore(pod, sandbox, out var restored))
+        var hasData = store.DiskOf((string)claim["metadata"]!["uid"]!).Group is not null;
+        if (!Restore(pod, sandbox, hasData, out var restored))
             return;
         if (!Migrate(pod, sandbox, (string)claim["metadata"]!["uid"]!, ref restored))
             return;
@@ -391,7 +395,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
                 return;
             parsedFlags["auth-setup-password"] = password;
         }
-        var agent = containers.FirstOrDefault(container => (string)container!["name"]! == ContainerNames.Agent);
+        var agent = AgentOf(pod);
         (sandbox.Process, sandbox.LastExit) = store.Start(
             AddressOf(++addresses),
             (string)claim["metadata"]!["uid"]!,
@@ -421,8 +425,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     /// <summary>Runs the restore init container, if the pod has one.</summary>
     /// <returns><c>false</c> if the restore failed. The store does not start until a retry succeeds.</returns>
-    bool Restore(JsonObject pod, Sandbox sandbox, out IReadOnlyDictionary<string, string>? flags)
+    bool Restore(JsonObject pod, Sandbox sandbox, bool hasData, out IReadOnlyDictionary<string, string>? flags)
     {
+        sandbox.RestoreMessage = null;
         flags = null;
         if (
             (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
@@ -434,8 +439,14 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         var parsedFlags = FlagsOf(restore);
         // A snapshot is passed as the first positional argument.
         parsedFlags.TryAdd("location", (string)restore["args"]![0]!);
+        var location = parsedFlags["location"];
+        var existing = parsedFlags.GetValueOrDefault("existing-backups");
+        if (existing is not null && (hasData || store.Backups.IsEmpty(location)))
+            return true;
         flags = parsedFlags;
-        sandbox.RestoreMessage = store.Backups.Restore(flags["location"]);
+        sandbox.RestoreMessage = store.Backups.Restore(location);
+        if (existing == "fail" && sandbox.RestoreMessage.Length == 0)
+            sandbox.RestoreMessage = $"store: {location} already contains backups";
         if (sandbox.RestoreMessage.Length == 0)
             return true;
         sandbox.StartAt = JitteredTimeAfter(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
@@ -470,6 +481,11 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     static Dictionary<string, string> FlagsOf(JsonNode container) =>
         SimulatedStore.Flags(container["args"]!.AsArray().Select(argument => (string)argument!));
 
+    static JsonNode? AgentOf(JsonObject pod) =>
+        pod["spec"]!["containers"]!
+            .AsArray()
+            .FirstOrDefault(container => (string)container!["name"]! == ContainerNames.Agent);
+
     void Terminate(JsonObject pod, Sandbox sandbox)
     {
         sandbox.TerminateAt ??= JitteredTimeAfter(2);
@@ -501,6 +517,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             Ip = sandbox.Process?.Ip,
             Ready = sandbox.Process is { } process && store.Ready(process),
             Restarts = sandbox.Restarts,
+            AgentIsDown = AgentsCrash && AgentOf(pod) is not null,
             LastExit = sandbox.LastExit,
             CrashingSince = sandbox.CrashingSince,
             JustCrashed = time.GetUtcNow() - sandbox.CrashedAt < TimeSpan.FromSeconds(2),

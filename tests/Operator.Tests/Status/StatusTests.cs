@@ -124,9 +124,11 @@ public sealed class StatusTests
             .. pod.Status.ContainerStatuses.Where(status => status.Name != container),
             killed,
         ];
+        var name = new MemberName("orders", 1);
+        var member = new MemberHealth(name, PodHealth.Evaluate(pod, name)) { Pod = pod };
         Assert.Matches(
             $" {container} .*OOMKilled.* {field}",
-            PodHealth.Evaluate(pod, new MemberName("orders", 1)).Message
+            Sidecars.DescribeFailure(member) ?? member.Health.Message
         );
     }
 

@@ -42,6 +42,20 @@ public sealed class SecretRetentionTests : IDisposable
     }
 
     [Fact]
+    public void A_recreated_cluster_accepts_a_root_password_that_was_changed_in_the_meantime()
+    {
+        var spec = Scenario.WithAuth(Scenario.Spec(1));
+        foreach (var password in new[] { "first", "second" })
+        {
+            simulation.Secret(spec.Auth!.RootSecret.Name, password);
+            simulation.Apply(Orders, spec);
+            simulation.RunUntilSettled(Orders);
+            Assert.Equal(password, simulation.Store.Groups.Single().Users.Users["root"].Password);
+            DeleteCluster();
+        }
+    }
+
+    [Fact]
     public void A_foreign_Secret_with_the_name_of_a_CA_Secret_is_not_used()
     {
         simulation.Secret("orders-client-ca", "something else");

@@ -75,8 +75,11 @@ sealed class SpecWalk : IWalk
     }
 
     /// <summary>Registers the missing image that a spec may refer to.</summary>
-    public static void Prepare(Simulation simulation) =>
+    public static void Prepare(Simulation simulation)
+    {
         simulation.Kubernetes.MissingImages.Add($"localhost/store:{MissingTag}");
+        simulation.Store.Backups.ListsAnyBucket = true;
+    }
 
     /// <summary>The log of all actions, for the failure message.</summary>
     public string History => string.Join('\n', log);

@@ -29,6 +29,7 @@ public enum Shard
     Fuzzing,
     KubernetesOperator,
     KubernetesRepair,
+    KubernetesRecovery,
     KubernetesTenants,
     KubernetesStandby,
     KubernetesOnStore,

@@ -1,5 +1,8 @@
 # See sizes.yaml for the format.
 
+- spec: {backup: {target: {s3: {bucket: backups}}, unencrypted: true, resources: {limits: {memory: 64Mi}}}}
+  rejected: 'limits.memory must be at least 256Mi'
+
 # Backup targets.
 - spec: {backup: {target: {s3: {bucket: backups, prefix: etcd/}}, unencrypted: true}}
 - spec: {backup: {target: {s3: {bucket: backups, prefix: /etcd, endpoint: 'https://minio.example:9000/'}}, unencrypted: true}}

@@ -106,19 +106,10 @@ immutable: true
 kind: Secret
 metadata:
   labels:
-    app.kubernetes.io/name: store
-    app.kubernetes.io/instance: orders
     app.kubernetes.io/managed-by: store-operator
     storecluster.io/cluster: orders
   name: orders-operator-login
   namespace: shop
-  ownerReferences:
-    - apiVersion: storecluster.io/v1beta1
-      blockOwnerDeletion: true
-      controller: true
-      kind: StoreCluster
-      name: orders
-      uid: "00000000-0000-0000-0000-000000000001"
 type: Opaque
 ---
 apiVersion: v1
@@ -151,9 +142,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: e41aa0981e82d4c5
-    storecluster.io/checksum: b3385fd7464095ae
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: f1b3a0606de9b915
+    storecluster.io/checksum: "73287b7d5ce67527"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +171,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: ab53a16c4ac93529
+        storecluster.io/template-hash: "5290e6fb4f3fec14"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -191,6 +182,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -308,6 +300,7 @@ spec:
             - "--s3-path-style"
             - "--s3-credentials-dir=/etc/store/backup/credentials"
             - "--encryption-key-file=/etc/store/backup/key/key"
+            - "--cluster-name=shop/orders"
             - "--full-interval=12h"
             - "--incremental-interval=5s"
             - "--verification-interval=24h"
@@ -380,6 +373,53 @@ spec:
               name: tls-client
               readOnly: true
       enableServiceLinks: false
+      initContainers:
+        - args:
+            - "--location=s3://backups/shop/orders"
+            - "--s3-endpoint=http://minio.example:9000"
+            - "--s3-region=eu-1"
+            - "--s3-path-style"
+            - "--s3-credentials-dir=/etc/store/restore/credentials"
+            - "--encryption-key-file=/etc/store/restore/key/key"
+            - "--scratch-dir=/data/restore"
+            - "--cluster-name=shop/orders"
+            - "--existing-backups=fail"
+            - "--once"
+            - "--name=orders-1"
+            - "--data-dir=/data/orders-1"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster-token=token"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
+          command:
+            - /app/store
+            - snapshot
+            - restore
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          name: restore
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /data
+              name: data
+            - mountPath: /etc/store/restore/credentials
+              name: restore-credentials
+              readOnly: true
+            - mountPath: /etc/store/restore/key
+              name: restore-key
+              readOnly: true
       securityContext:
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
@@ -450,6 +490,26 @@ spec:
               - key: ca.crt
                 path: ca.crt
             secretName: orders-1-peer-tls
+        - name: restore-credentials
+          secret:
+            defaultMode: 288
+            items:
+              - key: access-key-id
+                path: access-key-id
+              - key: secret-access-key
+                path: secret-access-key
+              - key: session-token
+                path: session-token
+            optional: true
+            secretName: backup-credentials
+        - name: restore-key
+          secret:
+            defaultMode: 288
+            items:
+              - key: key
+                path: key
+            optional: true
+            secretName: backup-key
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:
@@ -477,9 +537,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "8f654ab330ea3392"
-    storecluster.io/checksum: e088d79deb7643d4
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: cbaddde163c2dee4
+    storecluster.io/checksum: "923a089e78132e75"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -506,7 +566,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: ab53a16c4ac93529
+        storecluster.io/template-hash: "5290e6fb4f3fec14"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -517,6 +577,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -634,6 +695,7 @@ spec:
             - "--s3-path-style"
             - "--s3-credentials-dir=/etc/store/backup/credentials"
             - "--encryption-key-file=/etc/store/backup/key/key"
+            - "--cluster-name=shop/orders"
             - "--full-interval=12h"
             - "--incremental-interval=5s"
             - "--verification-interval=24h"

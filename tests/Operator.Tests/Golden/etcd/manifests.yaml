@@ -104,9 +104,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: faca754ac0d60282
-    storecluster.io/checksum: "9805c07ed215564b"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "3eb097ed3f9c51e6"
+    storecluster.io/checksum: "9532f554621c71b5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -143,6 +143,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -376,9 +377,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "4ff75eff8311606d"
-    storecluster.io/checksum: b51554c4f209616e
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: b231dc67673a5ba1
+    storecluster.io/checksum: "94168cc75696c640"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -415,6 +416,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:

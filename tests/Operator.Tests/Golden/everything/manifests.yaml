@@ -109,8 +109,6 @@ immutable: true
 kind: Secret
 metadata:
   labels:
-    app.kubernetes.io/name: store
-    app.kubernetes.io/instance: orders
     app.kubernetes.io/managed-by: store-operator
     storecluster.io/cluster: orders
   name: orders-operator-login
@@ -131,9 +129,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash team
-    storecluster.io/applied-hash: "0f6d0441dd811218"
-    storecluster.io/checksum: "84c28da899b97168"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash team
+    storecluster.io/applied-hash: ec23c08f0561c1c6
+    storecluster.io/checksum: "3e64130008165a69"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -168,6 +166,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
         team: payments
     spec:
       affinity:
@@ -386,9 +385,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash team
-    storecluster.io/applied-hash: "64425da9bc8e53d9"
-    storecluster.io/checksum: "50874f060fd1a388"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash team
+    storecluster.io/applied-hash: "3218ad1e2fcbfe4b"
+    storecluster.io/checksum: "32252af41c05d143"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -423,6 +422,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
         team: payments
     spec:
       affinity:

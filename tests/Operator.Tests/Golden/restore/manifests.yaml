@@ -104,9 +104,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "9f9a0f89c36af681"
-    storecluster.io/checksum: "966baaef55c8a3ad"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "6f7d2c5c36f4e7c2"
+    storecluster.io/checksum: ca12c8f708136964
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "364aaeadb4cd045f"
+        storecluster.io/template-hash: "82421edb02731dd4"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -144,6 +144,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -247,6 +248,7 @@ spec:
               readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
+            - "--cluster-name=shop/orders"
             - "--verification-interval=0s"
             - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
@@ -442,9 +444,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: ab77dc63b6f0e8dc
-    storecluster.io/checksum: eba31cc40adbcb46
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "1a50cc7356cde09b"
+    storecluster.io/checksum: "422b8362ce61e101"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -471,7 +473,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "364aaeadb4cd045f"
+        storecluster.io/template-hash: "82421edb02731dd4"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -482,6 +484,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -585,6 +588,7 @@ spec:
               readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
+            - "--cluster-name=shop/orders"
             - "--verification-interval=0s"
             - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"

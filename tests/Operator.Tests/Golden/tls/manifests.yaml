@@ -104,9 +104,9 @@ metadata:
     storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "75a1d1405f766fcc"
-    storecluster.io/checksum: "0436b19a1e501a89"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "609d20735e35e3c4"
+    storecluster.io/checksum: e39f5161e4eca8e6
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -143,6 +143,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
@@ -315,9 +316,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
-    storecluster.io/applied-hash: "1af1e2c322bb924f"
-    storecluster.io/checksum: "4fa88b74d1e6aec7"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "44f3983218e80d3f"
+    storecluster.io/checksum: "90e4286dbde4f22e"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -354,6 +355,7 @@ spec:
         app.kubernetes.io/managed-by: store-operator
         storecluster.io/cluster: orders
         storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
     spec:
       affinity:
         podAntiAffinity:
