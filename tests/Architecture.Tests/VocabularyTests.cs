@@ -39,6 +39,7 @@ public sealed class VocabularyTests
     /// <summary>The commands that work on files. Every other command of <c>store</c> calls a member.</summary>
     static readonly string[] LocalCommands =
     [
+        "backup-sets",
         "version",
         "completion",
         "snapshot",
