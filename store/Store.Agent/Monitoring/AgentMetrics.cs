@@ -47,6 +47,7 @@ static class AgentMetrics
     /// </summary>
     public static void Observe(AgentState state, TimeProvider time)
     {
+        double? IfListed(int count) => state.Status.Directory.Length > 0 ? count : null;
         Gauge(
             "store_backup_recoverable_timestamp_seconds",
             "Unix time of the latest recovery point. All writes acknowledged before this time can be restored.",
@@ -73,12 +74,14 @@ static class AgentMetrics
             state.Status.LastFull?.StoredBytes
         );
         Gauge("store_backup_full_backups", "Number of full backups at the backup target.", () =>
-            state.Status.FullBackups
+            IfListed(state.Status.FullBackups)
         );
         Gauge("store_backup_incremental_backups", "Number of incremental backups at the backup target.", () =>
-            state.Status.IncrementalBackups
+            IfListed(state.Status.IncrementalBackups)
         );
-        Gauge("store_backup_unusable", "Number of unusable backups at the backup target.", () => state.Unusable);
+        Gauge("store_backup_unusable", "Number of unusable backups at the backup target.", () =>
+            IfListed(state.Unusable)
+        );
         Gauge(
             "store_backup_agent_active",
             "Whether this agent is the active agent that takes backups (1) or not (0).",

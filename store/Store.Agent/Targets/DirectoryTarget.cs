@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Store.Agent.Scratch;
 using Store.Storage;
 using Store.Storage.Files;
@@ -86,8 +87,7 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
                 return [];
             return
             [
-                .. directory
-                    .EnumerateFiles("*", RecursiveWithoutLinks)
+                .. FilesBelow(directory)
                     .Select(file => (Name: Path.GetRelativePath(root, file.FullName), File: file))
                     // Temporary files can be renamed during the enumeration.
                     .Where(found => found.File.Exists && found.Name.StartsWith(prefix, StringComparison.Ordinal))
@@ -109,6 +109,14 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
         });
 
     public void Dispose() { }
+
+    /// <summary>Skips lost+found, which only root can read in the top directory of an ext4 volume.</summary>
+    static FileSystemEnumerable<FileInfo> FilesBelow(DirectoryInfo directory) =>
+        new(directory.FullName, (ref entry) => (FileInfo)entry.ToFileSystemInfo(), RecursiveWithoutLinks)
+        {
+            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
+            ShouldRecursePredicate = (ref entry) => entry.FileName is not "lost+found",
+        };
 
     /// <summary>
     /// The options for a recursive enumeration that skips symbolic links. If links were followed, anyone with write

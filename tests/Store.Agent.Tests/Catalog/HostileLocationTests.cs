@@ -186,6 +186,17 @@ public sealed partial class HostileLocationTests : IDisposable
         Assert.True(File.Exists(Path.Combine(elsewhere, "state")));
     }
 
+    /// <summary>Only root can read that directory, so opening it would fail every listing of a volume.</summary>
+    [Fact]
+    public async Task A_listing_does_not_enter_lost_and_found()
+    {
+        var root = directory.CreateSubdirectory("backups");
+        using var target = new DirectoryTarget(root.FullName);
+        await target.PutAsync("lost+found/12", new byte[1], Cancellation);
+        await target.PutAsync("a/b", new byte[1], Cancellation);
+        Assert.Equal("a/b", Assert.Single(await target.ListAsync("", Cancellation)).Name);
+    }
+
     /// <summary>Opening a named pipe blocks until another process opens the other end.</summary>
     [Fact]
     public async Task Named_pipes_in_place_of_files_do_not_block_the_agent()

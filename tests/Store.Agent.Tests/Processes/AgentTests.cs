@@ -222,6 +222,8 @@ public sealed class AgentTests : IDisposable
                 cancellationToken
             );
         await WaitForFailureAsync("does not exist");
+        var metrics = await agent.GetAsync("/metrics", cancellationToken);
+        Assert.DoesNotContain("store_backup_full_backups{", metrics, StringComparison.Ordinal);
         Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancellationToken));
         File.WriteAllText(keyFile, "too short");
         await WaitForFailureAsync("32 bytes");
