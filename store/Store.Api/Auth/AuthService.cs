@@ -28,7 +28,7 @@ public sealed partial class AuthService(
     ITokens tokens,
     PasswordHashing passwords,
     PeerSecurityCheck peers,
-    bool isRequired,
+    AuthRequirement? requirement,
     ILogger logger
 )
 {
@@ -51,7 +51,7 @@ public sealed partial class AuthService(
             : ProposeAsync(new() { AuthEnable = request }, call);
 
     public ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
-        isRequired
+        requirement is not null
             ? new(
                 RpcResult.Unknown($"authentication cannot be disabled: this member runs with --{AuthRequirement.Flag}")
             )
@@ -108,9 +108,13 @@ public sealed partial class AuthService(
         // On a tenant's endpoint, other users do not exist, so their passwords cannot be guessed there.
         var isVisible = call.Connection?.PinnedTenant is not { } pinned || auth.TenantOf(request.Name)?.Id == pinned;
         var user = isVisible ? auth.Users.GetValueOrDefault(request.Name) : null;
-        if (user is { NoPassword: true })
+        var setup = user?.Name == AuthView.Root ? requirement : null;
+        if (user is { NoPassword: true } && setup is null)
             return StoreError.NoPasswordUser;
-        return await passwords.VerifyAsync(request.Password, user?.PasswordHash ?? default, call)
+        // The hash is verified first, so that guessing the setup password is as slow as guessing any other.
+        return
+            await passwords.VerifyAsync(request.Password, user?.PasswordHash ?? default, call)
+            || setup?.IsSetupPassword(request.Password) == true
             ? StoreError.None
             : StoreError.AuthFailed;
     }

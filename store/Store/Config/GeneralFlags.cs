@@ -153,7 +153,8 @@ static class GeneralFlags
             AuthRequirement.PasswordFlag,
             "",
             "Password for creating the first users when --require-auth is set. Requests that include it in their gRPC"
-                + " metadata are accepted before authentication is enabled. (StoreCluster only)"
+                + " metadata are accepted before authentication is enabled. Afterward, this member also accepts it as"
+                + " the password of root. (StoreCluster only)"
         ),
         Number("bcrypt-cost", "10", "Cost factor for bcrypt password hashes, from 4 to 31.")
             .WithApply((options, flag) => options with { BcryptCost = BcryptCost(flag) }),

@@ -158,15 +158,7 @@ static class ClientApi
         var leases = new LeaseService(identity, node, flow);
         var queue = new LockQueue(kv, leases, feed, access, flow, node);
         var passwords = new PasswordHashing(options.BcryptCost, flow.Scheduler.Passwords);
-        var auth = new AuthService(
-            identity,
-            node,
-            tokens,
-            passwords,
-            peers,
-            options.AuthRequirement is not null,
-            logger
-        );
+        var auth = new AuthService(identity, node, tokens, passwords, peers, options.AuthRequirement, logger);
         var maintenance = new MaintenanceService(
             api,
             identity,

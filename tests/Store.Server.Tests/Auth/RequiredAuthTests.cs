@@ -74,7 +74,7 @@ public sealed class RequiredAuthTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Once_enabled_authentication_stays_on_and_the_setup_password_grants_nothing()
+    public async Task Once_enabled_authentication_stays_on_and_the_setup_header_grants_nothing()
     {
         await AddUserAsync("root", "root");
         await Users.AuthEnableAsync(new(), Setup, cancellationToken: Token);
@@ -86,6 +86,24 @@ public sealed class RequiredAuthTests : IAsyncLifetime
             await Users.AuthDisableAsync(new(), root, cancellationToken: Token)
         );
         Assert.Contains("--require-auth", rejected.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_setup_password_authenticates_only_root_and_can_replace_its_password()
+    {
+        await AddUserAsync("root", "root");
+        await AddUserAsync("admin", "root");
+        await Users.AuthEnableAsync(new(), Setup, cancellationToken: Token);
+
+        foreach (var (name, password) in new[] { ("admin", "setup-secret"), ("root", "setup"), ("root", "") })
+            await AssertRejectedAsync(
+                StatusCode.InvalidArgument,
+                "etcdserver: authentication failed, invalid user ID or password",
+                () => AuthenticateAsync(name, password)
+            );
+        var root = await AuthenticateAsync("root", "setup-secret");
+        await Users.UserChangePasswordAsync(new() { Name = "root", Password = "new" }, root, cancellationToken: Token);
+        await PutAsync(await AuthenticateAsync("root", "new"));
     }
 
     [Fact]
@@ -139,9 +157,9 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         await Users.UserGrantRoleAsync(new() { User = name, Role = role }, Setup, cancellationToken: Token);
     }
 
-    async Task<Metadata> AuthenticateAsync(string name)
+    async Task<Metadata> AuthenticateAsync(string name, string? password = null)
     {
-        var request = new AuthenticateRequest { Name = name, Password = PasswordOf(name) };
+        var request = new AuthenticateRequest { Name = name, Password = password ?? PasswordOf(name) };
         return new() { { "token", (await Users.AuthenticateAsync(request, cancellationToken: Token)).Token } };
     }
 
