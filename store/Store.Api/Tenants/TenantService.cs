@@ -56,11 +56,12 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
         if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         var view = node.View;
-        return view.Auth.Tenants.Find(request.Name) is { } tenant
-            ? RpcResult.Of(
-                new TenantResponse { Header = Header(view), Tenant = TenantDescriber.Describe(view, tenant) }
-            )
-            : StoreError.TenantNotFound;
+        if (view.Auth.Tenants.Find(request.Name) is not { } tenant)
+            return StoreError.TenantNotFound;
+        var info = TenantDescriber.Describe(view, tenant);
+        if (request.WithIssuer)
+            info.Endpoint?.Issuer = tenant.Record.Endpoint.Issuer;
+        return RpcResult.Of(new TenantResponse { Header = Header(view), Tenant = info });
     }
 
     public async ValueTask<RpcResult> ListAsync(TenantListRequest request, RpcCall call)

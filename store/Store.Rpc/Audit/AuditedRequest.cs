@@ -59,6 +59,7 @@ static class AuditedRequest
         "key_pem",
         "certificate_pem",
         "client_ca_pem",
+        "issuer",
     ];
 
     /// <summary>Writes the fields that describe a request.</summary>

@@ -145,6 +145,7 @@ public sealed class TenantManagementTests(ManagedCluster fixture) : IClassFixtur
     {
         using var ca = new TestCA("secret");
         var endpoint = Endpoint(ca, "secret.example");
+        endpoint.Issuer = ByteString.CopyFromUtf8("the private key of the CA");
         var request = new TenantCreateRequest
         {
             Name = "secret",
@@ -154,8 +155,10 @@ public sealed class TenantManagementTests(ManagedCluster fixture) : IClassFixtur
 
         var created = await Tenants.CreateAsync(request, Options);
 
-        Assert.Equal(new(endpoint) { KeyPem = ByteString.Empty }, created.Tenant.Endpoint);
+        Assert.Equal(new(endpoint) { KeyPem = ByteString.Empty, Issuer = ByteString.Empty }, created.Tenant.Endpoint);
         Assert.Equal(created.Tenant, await GetAsync("secret"));
+        var withIssuer = await Tenants.GetAsync(new() { Name = "secret", WithIssuer = true }, Options);
+        Assert.Equal(new(endpoint) { KeyPem = ByteString.Empty }, withIssuer.Tenant.Endpoint);
         var listed = (await Tenants.ListAsync(new(), Options)).Tenants.Single(tenant => tenant.Name == "secret");
         Assert.Equal(new() { ServerNames = { "secret.example" } }, listed.Endpoint);
         var line = (
@@ -167,6 +170,7 @@ public sealed class TenantManagementTests(ManagedCluster fixture) : IClassFixtur
         var audited = System.Text.Json.Nodes.JsonNode.Parse(line)!;
         Assert.Equal("audited", (string?)audited["users"]![0]);
         Assert.DoesNotContain(endpoint.KeyPem.ToBase64()[..30], line, StringComparison.Ordinal);
+        Assert.DoesNotContain("issuer", line, StringComparison.Ordinal);
 
         static bool IsCreation(string line) =>
             line.Contains("secret.example", StringComparison.Ordinal) && line.EndsWith('}');
