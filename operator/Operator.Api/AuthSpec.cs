@@ -11,10 +11,8 @@ public sealed record AuthSpec
     [JsonPropertyName("rootSecretRef")]
     [Doc(
         "The Secret in the same namespace that contains the password of the root user (superuserSecret in"
-            + " CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the"
-            + " cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's"
-            + " data with authentication enabled, the Secret must contain the root password of that data."
-            + " On a standby, it must contain the root password of the primary."
+            + " CloudNativePG). Changing the Secret changes the root password. After a restore or a migration, the root"
+            + " password is reset to this value. On a standby, it should contain the root password of the primary."
     )]
     public required SecretKeyReference RootSecret { get; init; }
 }

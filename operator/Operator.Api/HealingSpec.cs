@@ -8,8 +8,8 @@ public sealed record HealingSpec
         Manual = "Manual";
 
     [Doc(
-        "If set to Automatic, the operator replaces lost members. If set to Manual, it only reports them in the status,"
-            + " and an administrator must remove them."
+        "If set to Automatic, the operator replaces lost members and members that violate spec.spread. If set to"
+            + " Manual, it only reports them in the status, and an administrator must replace them."
     )]
     [Default(Automatic)]
     [OneOf(Automatic, Manual)]
@@ -22,7 +22,7 @@ public sealed record HealingSpec
 
     [Doc(
         "Number of seconds to wait before replacing a member whose node is unavailable, counted from when Kubernetes"
-            + " marks its pod as not ready."
+            + " marks its pod as not ready. A member that violates spec.spread is replaced after the same time."
     )]
     [Default(120)]
     [Range(10, 86400)]

@@ -60,6 +60,10 @@ public sealed record JournalStatus
     )]
     public OperationStatus? Operation { get; init; }
 
+    [JsonPropertyName("relocation")]
+    [Doc("Present while the operator replaces members because too many share a node or a zone.")]
+    public RelocationStatus? Relocation { get; init; }
+
     [JsonPropertyName("update")]
     [Doc(
         "The last configuration with which all members were ready. It is the target of spec.update.onFailure: Rollback,"

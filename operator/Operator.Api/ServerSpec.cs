@@ -30,7 +30,7 @@ public sealed record ServerSpec
     public int? ElectionTimeoutMs { get; init; }
 
     [Doc(
-        "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed 80% of the"
+        "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed half the"
             + " volume size. Default: 2Gi, or half the volume size if the volume is smaller than 4Gi."
     )]
     [Size("1Mi", "4Gi")]

@@ -17,11 +17,11 @@ namespace Operator.Api;
         + " add spec.auth, or set services.allowUnauthenticated to true"
 )]
 [Cel(
-    "!has(self.server) || !has(self.server.quota) || 5.0 * quantity(string(self.server.quota)).asApproximateFloat()"
-        + " <= 4.0 * quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size)"
+    "!has(self.server) || !has(self.server.quota) || 2.0 * quantity(string(self.server.quota)).asApproximateFloat()"
+        + " <= quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size)"
         + $" : '{StorageSpec.DefaultSize}').asApproximateFloat()",
-    $"server.quota must not exceed 80% of storage.size (default {StorageSpec.DefaultSize}), because the WAL shares the"
-        + $" volume; lower the quota or raise the size"
+    $"server.quota must not exceed half of storage.size (default {StorageSpec.DefaultSize}), because a member needs"
+        + $" room for a second copy to catch up; lower the quota or raise the size"
 )]
 public sealed record StoreClusterSpec
 {

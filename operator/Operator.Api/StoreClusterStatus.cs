@@ -299,7 +299,7 @@ public sealed record RemovedMemberStatus
 
     [Doc(
         "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged,"
-            + " RemovedExternally, ReplacedOnRequest, Restored or Repaired."
+            + " RemovedExternally, ReplacedOnRequest, Relocated, Restored or Repaired."
     )]
     public required Reason Reason { get; init; }
 

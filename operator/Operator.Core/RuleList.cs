@@ -9,6 +9,7 @@ using Operator.Core.Network;
 using Operator.Core.Replication;
 using Operator.Core.Restore;
 using Operator.Core.Rollout;
+using Operator.Core.Spread;
 using Operator.Core.Storage;
 using Operator.Core.Tenants;
 using Operator.Core.Tls;
@@ -104,6 +105,8 @@ public static class RuleList
         new("Quorum", MembershipRules.RequireQuorum),
         // A transfer completes at once, so it does not wait for a membership change.
         new("TransferLeader", LeaderTransfer.Decide),
+        // A relocation must be able to give up on a new member for which Join halts.
+        new("Relocate", Relocation.Reconcile),
         // A removal that has started is completed before another one starts.
         new("Leave", VolumeSizes.ExpandWhileBlocked(MemberListAgreement.Require(MembershipRules.Leave))),
         new("RemovedExternally", MemberListAgreement.Require(MembershipRules.RemovedExternally)),

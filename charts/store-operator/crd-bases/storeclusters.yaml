@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "3a6b0bc4c2237669"
+    storecluster.io/schema-hash: fd7e9aeb28b8e8af
 spec:
   group: storecluster.io
   names:
@@ -816,7 +816,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed 80% of the volume size. Default: 2Gi, or half the volume size if the volume is smaller than 4Gi."
+                      description: "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed half the volume size. Default: 2Gi, or half the volume size if the volume is smaller than 4Gi."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 4Gi
@@ -974,7 +974,7 @@ spec:
                           maxLength: 253
                       required:
                         - name
-                      description: The Secret in the same namespace that contains the password of the root user (superuserSecret in CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's data with authentication enabled, the Secret must contain the root password of that data. On a standby, it must contain the root password of the primary.
+                      description: The Secret in the same namespace that contains the password of the root user (superuserSecret in CloudNativePG). Changing the Secret changes the root password. After a restore or a migration, the root password is reset to this value. On a standby, it should contain the root password of the primary.
                   required:
                     - rootSecretRef
                   description: Enables authentication. Members reject clients until authentication is active. Adding or removing this field triggers a rolling update. Use etcdctl to create additional users and roles.
@@ -2074,7 +2074,7 @@ spec:
                   properties:
                     mode:
                       type: string
-                      description: "If set to Automatic, the operator replaces lost members. If set to Manual, it only reports them in the status, and an administrator must remove them. One of: Automatic, Manual. Default: Automatic."
+                      description: "If set to Automatic, the operator replaces lost members and members that violate spec.spread. If set to Manual, it only reports them in the status, and an administrator must replace them. One of: Automatic, Manual. Default: Automatic."
                       enum:
                         - Automatic
                         - Manual
@@ -2087,7 +2087,7 @@ spec:
                     nodeLostAfterSeconds:
                       type: integer
                       format: int32
-                      description: "Number of seconds to wait before replacing a member whose node is unavailable, counted from when Kubernetes marks its pod as not ready. Default: 120."
+                      description: "Number of seconds to wait before replacing a member whose node is unavailable, counted from when Kubernetes marks its pod as not ready. A member that violates spec.spread is replaced after the same time. Default: 120."
                       minimum: 10
                       maximum: 86400
                   description: Determines when a lost member is replaced.
@@ -5262,8 +5262,8 @@ spec:
                   message: spec.version has no effect if spec.image has its own tag or digest; remove one of them
                 - rule: "self.tls.client.mode == 'Mutual' || has(self.auth) || !has(self.services) || (has(self.services.allowUnauthenticated) && self.services.allowUnauthenticated) || !(has(self.services.members) || (has(self.services.client) && has(self.services.client.type) && self.services.client.type != 'ClusterIP'))"
                   message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add spec.auth, or set services.allowUnauthenticated to true"
-                - rule: "!has(self.server) || !has(self.server.quota) || 5.0 * quantity(string(self.server.quota)).asApproximateFloat() <= 4.0 * quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size) : '8Gi').asApproximateFloat()"
-                  message: "server.quota must not exceed 80% of storage.size (default 8Gi), because the WAL shares the volume; lower the quota or raise the size"
+                - rule: "!has(self.server) || !has(self.server.quota) || 2.0 * quantity(string(self.server.quota)).asApproximateFloat() <= quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size) : '8Gi').asApproximateFloat()"
+                  message: server.quota must not exceed half of storage.size (default 8Gi), because a member needs room for a second copy to catch up; lower the quota or raise the size
               description: The desired state of the cluster. The operator never modifies it.
               default:
                 replicas: 3
@@ -5388,7 +5388,7 @@ spec:
                         description: Time at which the member was removed.
                       reason:
                         type: string
-                        description: "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedExternally, ReplacedOnRequest, Restored or Repaired."
+                        description: "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedExternally, ReplacedOnRequest, Relocated, Restored or Repaired."
                       message:
                         type: string
                         description: Human-readable explanation of the removal.

@@ -30,6 +30,17 @@ groups:
             The cluster has fewer ready members than desired, or a change is not completing. Check its conditions to see
             what the operator is waiting for.
           runbook_url: operator/docs/runbooks.md#storeclusternotready
+      - alert: StoreClusterDegraded
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Degraded",status="True"}) == 1 and on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} tolerates fewer failures than it should.
+          description: >-
+            All members are serving, but too many share a node or a zone, or a sidecar is failing. Check the message of
+            the Degraded condition.
+          runbook_url: operator/docs/runbooks.md#storeclusterdegraded
       - alert: StoreClusterStalled
         expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Stalled",status="True"}) == 1
         for: 10m

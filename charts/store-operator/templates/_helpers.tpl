@@ -76,6 +76,22 @@ true
 {{- end -}}
 
 {{/*
+Returns the namespaces in names as a JSON array, without those that were deleted since the release was installed. The
+upgrade could not create their RoleBindings. If the release's own namespace is not found, Helm is not connected to the
+cluster, and no namespace is omitted.
+*/}}
+{{- define "store-operator.existingNamespaces" -}}
+{{- $existing := list -}}
+{{- $canCheck := and .names .root.Release.IsUpgrade (lookup "v1" "Namespace" "" .root.Release.Namespace) -}}
+{{- range $name := .names -}}
+{{- if or (not $canCheck) (eq (dig "status" "phase" "" (lookup "v1" "Namespace" "" $name)) "Active") -}}
+{{- $existing = append $existing $name -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $existing -}}
+{{- end -}}
+
+{{/*
 Renders a ValidatingAdmissionPolicyBinding, followed by the header of its policy. The arguments are root, name and an
 optional namespaceSelector.
 */}}

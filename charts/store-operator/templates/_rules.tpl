@@ -47,8 +47,8 @@ them with the operator's API calls. Access to Secrets is defined separately belo
 {{- end -}}
 
 {{/*
-Used to detect that a volume's node is lost. These resources are cluster-scoped, so the operator runs without them if
-watchNamespaces is set.
+Used to detect that a volume's node is lost, and to spread members. These resources are cluster-scoped, so the operator
+runs without them if watchNamespaces is set.
 */}}
 {{- define "store-operator.nodeRules" -}}
 - apiGroups: [""]

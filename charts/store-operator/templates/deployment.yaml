@@ -51,7 +51,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - --default-image={{ .Values.defaults.storeImage }}
-            - --watch-namespaces={{ join "," .Values.watchNamespaces }}
+            {{- /* An empty list would select all namespaces. */}}
+            {{- $watched := include "store-operator.existingNamespaces" (dict "root" . "names" .Values.watchNamespaces) | fromJsonArray }}
+            - --watch-namespaces={{ join "," ($watched | default .Values.watchNamespaces) }}
             - --leader-elect={{ dig "leaderElection" "enabled" true .Values.AsMap }}
             - --lease-name={{ include "store-operator.fullname" . }}
             - --workers={{ .Values.workers }}

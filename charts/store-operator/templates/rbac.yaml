@@ -2,7 +2,7 @@
 {{- $name := include "store-operator.fullname" . }}
 {{- $account := include "store-operator.serviceAccountName" . }}
 {{- if .Values.watchNamespaces }}
-{{- range $namespace := .Values.watchNamespaces }}
+{{- range $namespace := include "store-operator.existingNamespaces" (dict "root" . "names" .Values.watchNamespaces) | fromJsonArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -78,7 +78,7 @@ rules:
   {{- if not (.Values.rbac).secretNamespaces }}
   {{- include "store-operator.secretRules" . | nindent 2 }}
   {{- end }}
-{{- range $namespace := (.Values.rbac).writeNamespaces }}
+{{- range $namespace := include "store-operator.existingNamespaces" (dict "root" . "names" (.Values.rbac).writeNamespaces) | fromJsonArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -108,7 +108,7 @@ metadata:
     {{- include "store-operator.labels" . | nindent 4 }}
 rules:
   {{- include "store-operator.secretRules" . | nindent 2 }}
-{{- range $namespace := (.Values.rbac).secretNamespaces }}
+{{- range $namespace := include "store-operator.existingNamespaces" (dict "root" . "names" (.Values.rbac).secretNamespaces) | fromJsonArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

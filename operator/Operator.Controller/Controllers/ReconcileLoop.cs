@@ -140,13 +140,17 @@ sealed partial class ReconcileLoop<T>(
         catch (Exception failure)
         {
             // A failure for one object must not stop the worker, which other objects share.
-            LogReconcileFailed(failure, key);
             if (failure is OperationCanceledException)
                 OperatorMetrics.Timeouts.Increment(OperatorMetrics.ControllerName);
             var unexpected = failure is not (HttpRequestException or IOException or OperationCanceledException);
             OperatorMetrics.ReconcileFinished("error", time.GetElapsedTime(started));
             if (unexpected)
+            {
+                LogReconcileFailed(failure, key);
                 OperatorMetrics.Panics.Increment(OperatorMetrics.ControllerName);
+            }
+            else
+                LogRetrying(typeof(T).Name, key, CauseOf(failure));
             queue.AddRateLimited(key);
             if (
                 unexpected
@@ -161,10 +165,13 @@ sealed partial class ReconcileLoop<T>(
         if (unexpected)
             return $"reconcile failed with an unexpected error and will be retried ({failure.GetType().Name}:"
                 + $" {failure.Message}); see the operator log for details";
-        var timeout = $"timed out after {ReconcileTimeout.TotalSeconds:0} s";
-        var cause = failure is OperationCanceledException ? timeout : failure.Message;
-        return $"reconcile failed and will be retried: {cause}";
+        return $"reconcile failed and will be retried: {CauseOf(failure)}";
     }
+
+    static string CauseOf(Exception failure) =>
+        failure is OperationCanceledException
+            ? $"timed out after {ReconcileTimeout.TotalSeconds:0} s"
+            : failure.Message;
 
     /// <summary>
     /// Writes the failure to the object's status. A failed write is retried, because the status is the only place where

@@ -33,12 +33,10 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
                 create.Login == SystemUser.Agents
                     ? await observer.ReadSharedPasswordAsync(view.Cluster, cancellation)
                     : null;
-            var password = shared ?? RandomNumberGenerator.GetHexString(32, lowercase: true);
+            var secret = create.Login.Build(view.Cluster, shared ?? NewPassword(), setupPassword: NewPassword());
             // Keep the cached token. If the previous Secret was lost, the operator needs that token to set the new
             // password.
-            return await writer.CreateAsync(create.Login.Build(view.Cluster, password)) is { Conflict: false } error
-                ? error
-                : null;
+            return await writer.CreateAsync(secret) is { Conflict: false } error ? error : null;
         }
 
         if (members.TrustedVoterOf(view) is not { } address)
@@ -52,6 +50,8 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
             _ => await SetCredentialsAsync(view, step, users, await observer.ReadSecretsAsync(view, cancellation)),
         };
     }
+
+    static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     async Task<ReconcileError?> SetCredentialsAsync(ClusterView view, Step step, UserClient users, AuthSecrets? secrets)
     {

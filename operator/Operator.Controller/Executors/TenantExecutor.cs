@@ -129,6 +129,7 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
         {
             ["resourceVersion"] = rendered.ResourceVersion(),
             ["labels"] = rendered.Labels(),
+            ["annotations"] = rendered.Annotations() ?? new Dictionary<string, string>(),
             ["ownerReferences"] = rendered.OwnerReferences(),
         };
         var response = rendered.ResourceVersion() is null

@@ -73,12 +73,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     /// The cache quota. If no quota is given, a namespaced list is limited to <see cref="MaxUncachedBytes"/>.
     /// Otherwise, a tenant could exhaust the operator's memory by adding the operator's label to many objects.
     /// </param>
+    /// <param name="reduce">Returns the part of an object to keep, so that a long list takes little memory.</param>
     public async Task<ApiResult<Listing<T>>> ListAsync<T>(
         string? @namespace,
         string? labels,
         string? fields,
         CancellationToken cancellation,
-        CacheQuota? quota = null
+        CacheQuota? quota = null,
+        Func<T, T>? reduce = null
     )
         where T : class
     {
@@ -100,7 +102,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             if (quota is null && @namespace is not null)
                 bytes += JsonMarshal.GetRawUtf8Value(item).Length;
             if (bytes <= MaxUncachedBytes)
-                items.Add(value);
+                items.Add(reduce?.Invoke(value) ?? value);
         }
 
         string? next = null;

@@ -32,7 +32,11 @@ sealed class TenantClient(MemberSession member)
     /// <summary>Returns the tenant or an error. Both are <c>null</c> if the tenant does not exist.</summary>
     public Task<(TenantRecord? Tenant, MemberError? Error)> GetAsync(string name) =>
         member.TryAsync<(TenantRecord?, MemberError?)>(
-            async () => (Read((await member.Tenants.GetAsync(new() { Name = name }, member.LongTimeout)).Tenant), null),
+            async () =>
+            {
+                var request = new TenantGetRequest { Name = name, WithIssuer = true };
+                return (Read((await member.Tenants.GetAsync(request, member.LongTimeout)).Tenant), null);
+            },
             error => (null, error.Code == StatusCode.NotFound ? null : error)
         );
 
@@ -127,6 +131,7 @@ sealed class TenantClient(MemberSession member)
             CertificatePem = ByteString.CopyFromUtf8(step.Tls.CertificatePem),
             KeyPem = ByteString.CopyFromUtf8(step.KeyPem),
             ClientCaPem = ByteString.CopyFromUtf8(step.Tls.ClientCAPem),
+            Issuer = ByteString.CopyFromUtf8(step.Tls.Issuer),
         };
         var request = new TenantUpdateRequest
         {
@@ -232,7 +237,10 @@ sealed class TenantClient(MemberSession member)
             TenantTls.Join(endpoint.ServerNames),
             endpoint.CertificatePem.ToStringUtf8(),
             endpoint.ClientCaPem.ToStringUtf8()
-        );
+        )
+        {
+            Issuer = endpoint.Issuer.ToStringUtf8(),
+        };
 
     static LimitValues Read(TenantLimits? limits) =>
         limits is null

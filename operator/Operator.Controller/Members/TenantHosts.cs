@@ -63,6 +63,12 @@ sealed class TenantHosts(MemberClient members, LoginTokens tokens, Action<Object
             onChange(cluster);
     }
 
-    static (long?, string?, bool, LimitValues) Version(TenantHost host) =>
-        (host.Cluster.Generation(), host.Cluster.Status?.ClusterId, host.Member is null, host.Defaults);
+    static (long?, string?, long?, bool, LimitValues) Version(TenantHost host) =>
+        (
+            host.Cluster.Generation(),
+            host.Cluster.Status?.ClusterId,
+            host.Cluster.Status?.Replication?.Epoch,
+            host.Member is null,
+            host.Defaults
+        );
 }

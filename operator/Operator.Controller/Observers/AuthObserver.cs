@@ -57,8 +57,8 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
 
     /// <summary>
     /// Authenticates with the first member that accepts the credentials. The operator's own user is tried first, and
-    /// then root. If only a minority of members reject the operator's user, the root password is not sent, because
-    /// those members may be compromised.
+    /// then root, with its password and with the setup password. If only a minority of members reject the operator's
+    /// user, no further password is sent, because those members may be compromised.
     /// </summary>
     /// <returns>The token, or <c>null</c> if no member accepts the credentials.</returns>
     public async Task<string?> LogInAsync(
@@ -75,6 +75,7 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         [
             (LoginUser.Operator, SystemUser.Operator.User, secrets.Operator.Password),
             (LoginUser.Root, UserClient.Root, secrets.RootPassword),
+            (LoginUser.Root, UserClient.Root, OwnedSecret.Text(secrets.Operator.Secret, SystemUser.SetupKey)),
         ];
         foreach (var (user, name, password) in logins)
         {

@@ -37,6 +37,7 @@ sealed class Observer(
     readonly PodMonitorObserver monitors = new(api);
     readonly ReferencedSecretObserver referencedSecrets = new(api);
     readonly VolumeAffinityObserver volumeAffinity = new(api);
+    readonly NodeObserver nodes = new(api);
     readonly ReplicationObserver replication = new(api, members, authentication);
     readonly TenantsObserver tenants = new(api, caches, members, hosts);
 
@@ -129,6 +130,7 @@ sealed class Observer(
         observed = await replication.AddToAsync(observed, cancellation);
         observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
         return observed
+            .With(await nodes.ObserveAsync(view, cancellation))
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
             .With(view.IsBootstrapped ? null : await agents.GetMigrationProgressAsync(pods, cancellation))
             .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });

@@ -111,7 +111,9 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         if (view.Failure is not null || !cluster.Spec.IsAuthRequested)
             return view;
         if (hosts.Connect(cluster, cancellation) is not { } client)
-            return cached.IsPrimary ? Unavailable(view) : Unavailable(view, "it is not the primary");
+            return cached.IsPrimary
+                ? Unavailable(view)
+                : Unavailable(view, "it is not the primary; promote it, or set spec.clusterRef to the primary");
         var (stored, error) = await client.GetAsync(tenant.StoreName);
         return error is null ? view with { Stored = stored } : Unavailable(view);
     }

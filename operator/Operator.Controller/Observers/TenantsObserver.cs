@@ -89,13 +89,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         foreach (var (key, tenant) in candidates.Take(MaxLookups))
         {
             last = tenant.Name;
-            if (await MayBelongToOtherSiteAsync(view, tenant, cancellation))
-                continue;
-            var (live, error) = await api.GetAsync<StoreTenant>(key, cancellation);
-            if (error is { NotFound: true } || await IsNamespaceDeniedAsync(view.Cluster, key.Namespace, cancellation))
-                orphans.AddRange(tenant.ManagedUsers);
-            else if (live is not null)
-                orphans.AddRange(StaleUsers(live, tenant, cluster));
+            orphans.AddRange(await ConfirmOrphansAsync(view.Cluster, key, tenant, cancellation));
         }
 
         scans[cluster] = (view.ObservedAt, last);
@@ -111,16 +105,38 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
             ? tenant.ManagedUsers.Except([TenantNames.User(resource)])
             : tenant.ManagedUsers;
 
-    /// <summary>
-    /// Returns whether the tenant may have been replicated from another site. Its StoreTenant then exists only at that
-    /// site, but its users must keep working after a promotion. Such a tenant has no CA Secret in this namespace.
-    /// </summary>
-    async Task<bool> MayBelongToOtherSiteAsync(ClusterView view, TenantRecord tenant, CancellationToken cancellation)
+    async Task<IEnumerable<string>> ConfirmOrphansAsync(
+        StoreCluster cluster,
+        ObjectKey key,
+        TenantRecord tenant,
+        CancellationToken cancellation
+    )
     {
-        if ((view.Replication?.Epoch ?? view.Status.Replication?.Epoch) is not > 0)
-            return false;
-        var ca = new ObjectKey(view.Namespace, TenantNames.CASecretIn(view.Name, tenant.Name));
-        return (await api.GetAsync<V1Secret>(ca, cancellation)).Value is null;
+        V1Secret? ca = null;
+        if (TenantUsers.MayBeReplicated(cluster))
+        {
+            // Without this Secret, only other sites have had a StoreTenant for the tenant.
+            var name = new ObjectKey(cluster.Namespace(), TenantNames.CASecretIn(cluster.Name(), tenant.Name));
+            ca = (await api.GetAsync<V1Secret>(name, cancellation)).Value;
+            if (ca is null)
+                return [];
+        }
+
+        var (live, error) = await api.GetAsync<StoreTenant>(key, cancellation);
+        if (error is { NotFound: true } || await IsNamespaceDeniedAsync(cluster, key.Namespace, cancellation))
+            return tenant.ManagedUsers;
+        return live switch
+        {
+            null => [],
+            // After a promotion, the StoreTenant may still refer to the previous primary.
+            { Metadata.DeletionTimestamp: null } when ca is not null => TenantUsers.Obsolete(
+                tenant,
+                TenantNames.User(live),
+                cluster,
+                ca
+            ),
+            _ => StaleUsers(live, tenant, ObjectKey.Of(cluster)),
+        };
     }
 
     async Task<bool> IsNamespaceDeniedAsync(StoreCluster cluster, string @namespace, CancellationToken cancellation)

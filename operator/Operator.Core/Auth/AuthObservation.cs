@@ -8,7 +8,7 @@ public enum LoginUser
     /// <summary>The operator is not authenticated, or does not need to be.</summary>
     None,
 
-    /// <summary>The root user, authenticated with the password from the user-provided Secret.</summary>
+    /// <summary>The root user, authenticated with the password from its Secret or the setup password.</summary>
     Root,
 
     /// <summary>The operator's own user, <see cref="SystemUser.Operator"/>.</summary>

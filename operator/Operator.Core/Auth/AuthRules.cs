@@ -173,6 +173,9 @@ static class AuthRules
         var remedy = view.Spec.Auth?.RootSecret is { } secret
             ? $"store {password} in key {secret.Key} of Secret {secret.Name}"
             : $"set spec.auth.rootSecretRef to a Secret that contains {password}";
+        // A member reads the setup password only when it starts.
+        if (view.Pods.FirstOrDefault(pod => MemberAuth.IsRequired(pod.Spec)) is { } member)
+            remedy = $"delete pod {member.Metadata.Name}, so that it loads the operator's new credentials, or {remedy}";
         return $"authentication is enabled, and the members reject the credentials of both {SystemUser.Operator.User}"
             + $" and root; {remedy}{(auth.Root is { Version: null, Message: { } detail } ? $" ({detail})" : "")}";
     }

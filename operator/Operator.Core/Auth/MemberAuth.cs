@@ -8,10 +8,13 @@ namespace Operator.Core.Auth;
 /// <summary>
 /// Configures members for spec.auth. Until authentication is enabled, the store rejects all clients, regardless of how
 /// they connect. The only exception is the operator, which presents the setup password from its own Secret.
+/// Afterward, members accept the setup password for root, so the operator can manage data whose passwords it lacks.
 /// </summary>
 public static class MemberAuth
 {
     public const string Flag = "--require-auth";
+
+    internal const string PasswordVariable = "STORE_AUTH_SETUP_PASSWORD";
 
     internal static void AddTo(PodBuilder pod)
     {
@@ -27,7 +30,7 @@ public static class MemberAuth
         };
         var password = new V1EnvVar
         {
-            Name = "STORE_AUTH_SETUP_PASSWORD",
+            Name = PasswordVariable,
             ValueFrom = new() { SecretKeyRef = secret },
         };
         pod.Store.Env = [.. pod.Store.Env ?? [], password];

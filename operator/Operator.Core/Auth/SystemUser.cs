@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -57,14 +55,17 @@ public sealed record SystemUser
 
     public string SecretOf(string cluster) => secretOf(cluster);
 
-    public V1Secret Build(StoreCluster cluster, string password)
+    /// <param name="setupPassword">
+    /// Independent of <paramref name="password"/>, which the target of a tenant's move receives.
+    /// </param>
+    public V1Secret Build(StoreCluster cluster, string password, string setupPassword)
     {
         var data = new Dictionary<string, string?> { ["username"] = User, [Key] = password };
         if (this == Operator)
-            data[SetupKey] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(password)));
+            data[SetupKey] = setupPassword;
         var secret = OwnedSecret.Build(cluster, SecretOf(cluster.Metadata.Name), "Opaque", version: null, data);
-        // The kubelet never reloads an immutable Secret, but the agents' password changes with the key of the sites.
-        secret.Immutable = this == Operator || cluster.Spec.Replication?.Sites is null;
+        // The kubelet never reloads an immutable Secret, even if it is recreated, and the agents read a mounted file.
+        secret.Immutable = this == Operator;
         return secret;
     }
 }

@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Spread;
 using Operator.Core.Storage;
 using Operator.Core.Workload;
 
@@ -144,12 +145,12 @@ static class MembershipRules
             return null;
         if (joining.Voter)
             return new Step.FinishOperation();
-        // The scale-up was reverted before the member became a voter.
+        // The scale-up or the replacement was canceled before the member became a voter.
         if (diagnosis.Voters.Count() >= DesiredVoters(diagnosis))
             return new Step.StartRemoval(
                 joining.Name,
                 Reason.ScaledDown,
-                "the cluster was scaled down before the member became a voter"
+                "the member was no longer needed before it became a voter"
             );
         if (joining.Listed is null)
             return Add(diagnosis, joining.Name);
@@ -268,8 +269,8 @@ static class MembershipRules
 
     /// <summary>
     /// Selects the member whose removal is least disruptive. In order of precedence, it prefers an unhealthy member, a
-    /// learner, a member whose PVC is being deleted, a member that is being replaced, a follower, and the newest
-    /// member.
+    /// learner, a member whose PVC is being deleted, a member that is being replaced, a member that shares its node
+    /// or zone, a follower, and the newest member.
     /// </summary>
     static MemberHealth SelectForRemoval(Diagnosis diagnosis)
     {
@@ -282,6 +283,7 @@ static class MembershipRules
             .ThenByDescending(member => ClaimState.StopBlocker(member) is not null)
             .ThenByDescending(member => member.Name == Replacement.Requested(diagnosis)?.Name)
             .ThenByDescending(member => former.Contains(member.Name))
+            .ThenByDescending(member => Crowding.Neighbors(diagnosis, member))
             .ThenBy(member => member.Name == leader)
             .ThenByDescending(member => member.Name.Number)
             .First();

@@ -1,13 +1,15 @@
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Spread;
 using Operator.Core.Storage;
 
 namespace Operator.Core.Membership;
 
 /// <summary>
-/// Selects members that are not lost but must be replaced, either because a user requested it or because the
-/// StorageClass changed. The Scale rule adds the new member (the successor) first, and then removes the old member.
+/// Selects members that are not lost but must be replaced, because a user requested it, the StorageClass changed
+/// or the members are not spread. The Scale rule adds the new member (the successor) first, and then removes the old
+/// member.
 /// </summary>
 static class Replacement
 {
@@ -31,6 +33,7 @@ static class Replacement
             .. VolumeRules
                 .WithOutdatedClass(diagnosis)
                 .Prepend(Requested(diagnosis))
+                .Append(Relocation.Current(diagnosis))
                 .OfType<MemberHealth>()
                 .Select(member => member.Name),
         ];
@@ -41,6 +44,8 @@ static class Replacement
     public static Step.StartRemoval? Removal(Diagnosis diagnosis, MemberName member) =>
         Requested(diagnosis)?.Name == member
             ? new(member, MembershipReasons.ReplacedOnRequest, $"requested by annotation {Annotations.ReplaceMember}")
+        : Relocation.Current(diagnosis)?.Name == member
+            ? new(member, SpreadReasons.Relocated, "too many members shared its node or zone")
         : Pending(diagnosis).Contains(member)
             ? new(
                 member,

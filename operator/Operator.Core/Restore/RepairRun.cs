@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Restore;
 
@@ -78,7 +79,8 @@ static class RepairRun
                         planned.CurrentRevision is null
                             ? ""
                             : $". If the lost members recover first, no repair is needed{RecoveryHint(cluster)}"
-                    ),
+                    )
+                    + SiteAdvice.BeforeRepair(cluster),
             };
     }
 
@@ -142,7 +144,9 @@ static class RepairRun
             ? status with
             {
                 Phase = StoreRestoreStatus.Succeeded,
-                Message = $"StoreCluster {restore.Spec.Cluster} was rebuilt from the data of {status.Member}{kept}",
+                Message =
+                    $"StoreCluster {restore.Spec.Cluster} was rebuilt from the data of {status.Member}{kept}"
+                    + SiteAdvice.AfterRepair(cluster),
                 CompletedAt = now,
             }
             : status with

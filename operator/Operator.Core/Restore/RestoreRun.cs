@@ -1,6 +1,7 @@
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Restore;
 
@@ -164,7 +165,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         var currentValue = spec.Confirm is { } actual ? $" (currently {actual})" : "";
         return $"set spec.confirm to {ConfirmationFor(cluster)}{currentValue} to restore StoreCluster {spec.Cluster} to"
             + $" {RestorePlan.Describe(planned.Source!)}.{loss} Writes after the recovery point will be removed from"
-            + $" the cluster{kept}. The cluster is unavailable until the restore completes";
+            + $" the cluster{kept}. The cluster is unavailable until the restore completes"
+            + SiteAdvice.BeforeRepair(cluster);
     }
 
     /// <summary>
@@ -303,7 +305,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
                 Phase = StoreRestoreStatus.Succeeded,
                 Message =
                     $"StoreCluster {restore.Spec.Cluster} was restored to {RestorePlan.Describe(status.Source!)} as"
-                    + $" incarnation {status.IncarnationAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}",
+                    + $" incarnation {status.IncarnationAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}"
+                    + SiteAdvice.AfterRepair(cluster),
                 CompletedAt = now,
             }
             : status with

@@ -123,7 +123,7 @@ static class RestartRules
             return new Decision.Decline(problem.Reason, problem.Message);
         if ((AuthRules.CheckStartable(diagnosis.View) ?? LinkRules.CheckStartable(diagnosis.View)) is { } unstartable)
             return unstartable;
-        if (diagnosis.Voters.Count() > 1 && !IsSafeToRestart(diagnosis, next))
+        if (Math.Max(diagnosis.Voters.Count(), diagnosis.View.Spec.Replicas) > 1 && !IsSafeToRestart(diagnosis, next))
             return new Decision.Decline(
                 Reason.QuorumAtRisk,
                 $"cannot restart {next.Name}, because the other voters would not form a quorum"

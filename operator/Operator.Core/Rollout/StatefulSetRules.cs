@@ -1,3 +1,4 @@
+using k8s.Models;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Network;
@@ -37,6 +38,8 @@ static class StatefulSetRules
             || (member.StatefulSet is null && ClaimState.IsDisposable(view, member.Claim))
         )
             return null;
+        if (member.StatefulSet is { } adopted && CannotKeepClaim(view, adopted, member.Claim))
+            return new Step.DeleteStatefulSet(member.Name, adopted.Metadata.Uid);
         var mode = member.StatefulSet is null
             ? InitialMode(view, member)
             : DesiredStatefulSet.BootstrapModeOf(view, member);
@@ -60,6 +63,16 @@ static class StatefulSetRules
             ? dryRun
             : apply;
     }
+
+    /// <summary>
+    /// Returns whether an adopted StatefulSet must be recreated, because the garbage collector deletes each PVC that it
+    /// creates. Its immutable PVC template names the previous StoreCluster as the owner, which matters only once the
+    /// member has lost its PVC.
+    /// </summary>
+    static bool CannotKeepClaim(ClusterView view, V1StatefulSet set, V1PersistentVolumeClaim? claim) =>
+        set is { Metadata.DeletionTimestamp: null, Spec: { Replicas: not 0, VolumeClaimTemplates: [var template] } }
+        && view.HasOtherOwner(template)
+        && (claim is null || (claim.Metadata.DeletionTimestamp is not null && view.HasOtherOwner(claim)));
 
     /// <summary>
     /// Returns the bootstrap mode for a member without a StatefulSet. Either the member was just added, or its

@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Spread;
 
 namespace Operator.Core.Status;
 
@@ -48,6 +49,6 @@ static class DegradedCondition
             && view.Status.RemovedMembers is [var removed, ..]
             && removed.Reason != Reason.ScaledDown
             ? ConditionValue.True(removed.Reason, $"{tolerance}; {removed.Name} was removed: {removed.Message}")
-            : null;
+            : Relocation.Describe(diagnosis);
     }
 }

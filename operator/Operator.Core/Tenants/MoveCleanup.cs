@@ -24,6 +24,9 @@ static class MoveCleanup
             return unobserved;
         if (!HasData(target))
             return MovePlan.Urgent(Abandon(target, source));
+        // Even a deleted StoreTenant needs this Secret, because the cluster identifies the users to revoke by it.
+        if (target is { IsAllowed: true, CASecret: null })
+            return TenantCA.Reconcile(target)!;
         if (target.Tenant.Metadata.DeletionTimestamp is null && target.IsAllowed == true)
         {
             if (move.PhaseStartedAt is null && TenantObjects.EnsureService(target) is null)

@@ -36,6 +36,8 @@ static class MovePlanner
     {
         if (source.Tenant.Metadata.DeletionTimestamp is not null)
             return MovePlan.None;
+        if (Takeover.Decide(source, target) is { } takeover)
+            return takeover;
         if (source is { IsObserved: true, Stored: null })
             return MovePlan.Urgent(
                 new MoveStep.WriteStatus(
@@ -70,7 +72,7 @@ static class MovePlanner
     static MovePlan Advance(TenantView source, TenantView target, TenantMoveStatus move)
     {
         if (HasSwitchedOver(source, target, move))
-            return MovePlan.Urgent(CopyCA(source, target) ?? (TenantStep)Commit(move));
+            return MovePlan.Urgent(Commit(move));
         if (FindCancellationCause(source, target, move) is { } cause)
         {
             var canceling = EnterPhase(Canceling, source, move) with { Progress = null };
@@ -84,10 +86,6 @@ static class MovePlanner
             return MovePolicy.CheckIdle(source) is { } busy ? busy : (MovePlan)new MoveStep.Follow();
         if (target.Link is not { } link)
             return SwitchingProgress(move);
-        // Copy the CA only after the target has created the tenant. Otherwise, canceled moves could leave CA Secrets
-        // that do not count toward the maximum number of tenants.
-        if (CopyCA(source, target) is { } copy)
-            return copy;
         // The source's members, certificates or password may have changed since the link was created.
         if (link.Problem is { } problem)
             return new MovePlan(new MoveStep.Follow(), MovePolicy.Describe(problem));
@@ -153,9 +151,6 @@ static class MovePlanner
         move.Operation is not null
         && target.IsObserved
         && !(target.Stored is { Phase: TenantPhase.Receiving } copy && copy.IsCopyOf(move));
-
-    static MoveStep.InOtherCluster? CopyCA(TenantView source, TenantView target) =>
-        TenantCA.Copy(source, target) is { } write ? new MoveStep.InOtherCluster(write) : null;
 
     static MoveStep.WriteStatus Commit(TenantMoveStatus move) =>
         new(

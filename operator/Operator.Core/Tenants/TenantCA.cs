@@ -6,7 +6,8 @@ namespace Operator.Core.Tenants;
 
 /// <summary>
 /// Maintains a tenant's CA and server certificate. Their Secret is in the cluster's namespace, so the tenant cannot
-/// read the keys. The Secret is kept for as long as the data, because most clients read their CA file only once.
+/// read the keys. Most clients read their CA file only once, so the CA is also stored with the tenant's data (see
+/// <see cref="TenantIssuer"/>). The newer of the two applies, and emptying the Secret requests a new CA.
 /// </summary>
 /// <remarks>
 /// A rotation depends only on time, so it needs no journal. With the default lifetime of 60 months:
@@ -25,6 +26,8 @@ static class TenantCA
         var now = view.ObservedAt;
         var server = CertificateSecret.Leaf(view.CASecret);
         var pair = ServerKeyPair(view.CASecret);
+        if (FindNewerInStore(view) is { } stored)
+            return new TenantStep.Write(Secret(view, stored, server: null));
         if (
             CertificateAuthority.Read(view.CASecret) is not { Current.KeyPem: not null } ca
             || now < ca.Current.NotBefore
@@ -47,16 +50,19 @@ static class TenantCA
             ?? TenantObjects.Ensure(Secret(view, ca, pair), view.CASecret);
     }
 
-    /// <summary>
-    /// Returns the step that copies the CA to the target of a move, or <c>null</c> if there is nothing to copy.
-    /// </summary>
-    public static TenantStep? Copy(TenantView source, TenantView target)
+    static CertificateAuthority? FindNewerInStore(TenantView view)
     {
-        if (source.CASecret is not { } original || CertificateAuthority.Read(original) is not { } ca)
+        var own = CertificateAuthority.Read(view.CASecret);
+        var issuer = view.Stored!.Tls.Issuer;
+        if (view.CASecret is not null && (own is null || TenantIssuer.Write(own) == issuer))
             return null;
-        if (!IsOwn(source, original) || (target.CASecret is { } live && !IsOwn(target, live)))
-            return null;
-        return TenantObjects.Ensure(Secret(target, ca, ServerKeyPair(original)), target.CASecret);
+        static DateTime CreatedAt(CertificateAuthority ca) => (ca.Next ?? ca.Current).NotBefore;
+        return
+            TenantIssuer.Read(issuer) is { } stored
+            && CreatedAt(stored) <= view.ObservedAt
+            && (own is null || CreatedAt(stored) > CreatedAt(own))
+            ? stored
+            : null;
     }
 
     /// <summary>
@@ -96,7 +102,11 @@ static class TenantCA
             ResourceVersion = view.CASecret?.ResourceVersion(),
             // The cluster's label is omitted, because the cluster's reconcile lists all Secrets with that label.
             Labels = new Dictionary<string, string> { [Labels.ManagedBy] = Labels.Operator },
-            Annotations = new Dictionary<string, string> { [TenantNames.CAAnnotation] = view.Tenant.StoreName },
+            Annotations = new Dictionary<string, string>
+            {
+                [TenantNames.CAAnnotation] = view.Tenant.StoreName,
+                [TenantUsers.Annotation] = TenantUsers.List(view.User, view.CASecret),
+            },
             OwnerReferences = [.. TenantObjects.OtherOwners(view.CASecret)],
         };
         if (cluster.Spec.DeletesData)

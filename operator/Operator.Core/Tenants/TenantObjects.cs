@@ -94,5 +94,6 @@ static class TenantObjects
 
     static bool HasMetadata(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> rendered) =>
         rendered.Labels().All(label => live.GetLabel(label.Key) == label.Value)
+        && rendered.Annotations()?.All(annotation => live.GetAnnotation(annotation.Key) == annotation.Value) != false
         && live.GetController()?.Uid == rendered.GetController()?.Uid;
 }

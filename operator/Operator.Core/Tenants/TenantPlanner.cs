@@ -30,7 +30,7 @@ public static class TenantPlanner
                 ? Finalize(view)
                 : ConditionValue.False(Reason.Deleting, $"waiting for the move to StoreCluster {move.Target} to end");
         if (view.IsAllowed == false)
-            return Revoke(view, keep: null) ?? (TenantPlan)NotAllowed(view);
+            return RevokeAll(view) ?? (TenantPlan)NotAllowed(view);
         if (ReconcileSuspension(view) is { } suspension)
             return suspension;
         if (CheckPreconditions(view) is { } unmet)
@@ -116,13 +116,16 @@ public static class TenantPlanner
     {
         if (view.Stored is not { } stored)
             return new TenantStep.Create(limits);
-        if (
-            (Revoke(view, keep: view.User) ?? TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step
-        )
+        if (TenantUsers.Obsolete(stored, view.User, view.Cluster!, view.CASecret).FirstOrDefault() is { } obsolete)
+            return new TenantStep.DeleteUser(obsolete);
+        if ((TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step)
             return step;
         var ca = CertificateAuthority.Read(view.CASecret)!;
         var server = CertificateSecret.Leaf(view.CASecret)!;
-        var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle);
+        var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle)
+        {
+            Issuer = TenantIssuer.Write(ca),
+        };
         if (stored.Limits != limits || stored.Tls != tls)
             return new TenantStep.Save(limits, tls, server.KeyPem!);
         if (TenantSecrets.Reconcile(view, ca) is { } write)
@@ -150,16 +153,14 @@ public static class TenantPlanner
         if (view.Stored is { IsManaged: true } stored)
             return stored.Phase == TenantPhase.Deleting
                 ? Readiness(view)
-                : Revoke(view, keep: null) ?? (TenantStep)new TenantStep.DeleteData();
+                : RevokeAll(view) ?? (TenantStep)new TenantStep.DeleteData();
         return view.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(view, ca)
             ? new TenantStep.Delete(ca)
             : new TenantStep.SetFinalizer(IsPresent: false);
     }
 
-    static TenantStep.DeleteUser? Revoke(TenantView view, string? keep) =>
-        view.Stored?.ManagedUsers.FirstOrDefault(user => user != keep) is { } revoked
-            ? new TenantStep.DeleteUser(revoked)
-            : null;
+    static TenantStep.DeleteUser? RevokeAll(TenantView view) =>
+        view.Stored?.ManagedUsers.FirstOrDefault() is { } revoked ? new TenantStep.DeleteUser(revoked) : null;
 
     internal static ConditionValue NotFound(TenantView view) =>
         ConditionValue.False(

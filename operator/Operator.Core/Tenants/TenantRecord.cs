@@ -72,11 +72,17 @@ public sealed record TenantOperationRecord(
     string Failure
 );
 
-/// <summary>The public part of a tenant's TLS endpoint.</summary>
+/// <summary>A tenant's TLS endpoint, without the server's key.</summary>
 /// <param name="ServerNames">The DNS names in ordinal order, separated by spaces.</param>
 /// <param name="ClientCAPem">The CAs of client certificates, or an empty string if clients use a password.</param>
 public sealed record TenantTls(string ServerNames, string CertificatePem, string ClientCAPem)
 {
+    /// <summary>The CA with its private key. See <see cref="TenantIssuer"/>.</summary>
+    public string Issuer { get; init; } = "";
+
+    /// <summary>Omits the private key, so that it is never logged.</summary>
+    public override string ToString() => ServerNames;
+
     public static string Join(IEnumerable<string> names) => string.Join(' ', names.Order(StringComparer.Ordinal));
 }
 

@@ -242,6 +242,18 @@ public static class MemberStatefulSet
             TimeoutSeconds = 5,
         };
 
+    /// <summary>
+    /// Returns the owners with which a PVC is created. A StatefulSet can create its PVC just before the StoreCluster is
+    /// deleted, or again just after, and the operator cannot add an owner then. The reference has no flags, because the
+    /// StatefulSet controller may lack the permission to set blockOwnerDeletion.
+    /// </summary>
+    static List<V1OwnerReference>? ClaimOwners(StoreCluster cluster)
+    {
+        var owner = Labels.Owner(cluster);
+        owner.Controller = owner.BlockOwnerDeletion = null;
+        return cluster.Spec.DeletesData ? [owner] : null;
+    }
+
     static V1PersistentVolumeClaim Claim(
         StoreCluster cluster,
         MemberName member,
@@ -267,6 +279,7 @@ public static class MemberStatefulSet
                 Annotations = existing is null
                     ? identity.ToDictionary(entry => entry.Key, entry => entry.Value!)
                     : existing.Metadata.Annotations,
+                OwnerReferences = existing is null ? ClaimOwners(cluster) : existing.Metadata.OwnerReferences,
             },
             Spec = new V1PersistentVolumeClaimSpec
             {

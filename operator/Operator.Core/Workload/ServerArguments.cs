@@ -13,12 +13,6 @@ static class ServerArguments
     /// <summary>The store's default quota, in bytes.</summary>
     const long DefaultQuota = 2L << 30;
 
-    /// <summary>
-    /// Returns the largest quota that fits a volume. The WAL and files that are awaiting compaction need space in
-    /// addition to the live data.
-    /// </summary>
-    public static decimal MaxQuota(decimal size) => size * 4 / 5;
-
     /// <summary>Returns the flags for a spec.</summary>
     /// <param name="smallestVolume">
     /// The size in bytes of the smallest member volume, or <c>null</c> if no volume exists yet.
@@ -65,16 +59,16 @@ static class ServerArguments
     static int Retention(StoreClusterSpec spec) => Math.Max(3600, 2 * (spec.Backup?.IncrementalIntervalSeconds ?? 0));
 
     /// <summary>
-    /// Returns the quota from the spec, capped to fit the current volumes. The cap is needed because the volumes may
-    /// not have been expanded yet or may not be expandable. If the spec sets no quota and the default quota does not
-    /// fit, returns half of the volume size, so that the quota is reached before the disk is full.
+    /// Returns the quota from the spec, capped to half the current volumes, because a member that receives a snapshot
+    /// holds two copies. The cap is needed because the volumes may not have been expanded yet or may not be expandable.
+    /// It also applies to the store's default quota.
     /// </summary>
     static long? Quota(StoreClusterSpec spec, decimal? smallestVolume)
     {
         var desired = spec.Storage.Size.ToResourceQuantity().ToDecimal();
-        var size = Math.Min(desired, smallestVolume ?? desired);
-        return Bytes(spec.Server?.Quota) is { } quota ? (long)Math.Min(quota, MaxQuota(size))
-            : (long)size / 2 is var half and < DefaultQuota ? half
+        var half = (long)Math.Min(desired, smallestVolume ?? desired) / 2;
+        return Bytes(spec.Server?.Quota) is { } quota ? Math.Min(quota, half)
+            : half < DefaultQuota ? half
             : null;
     }
 

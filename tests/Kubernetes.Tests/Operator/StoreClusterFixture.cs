@@ -24,9 +24,6 @@ public sealed class StoreClusterFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Delete leftover PVCs. If an earlier test class deleted its cluster while a pod was restarting, the
-        // StatefulSet controller may have recreated that pod's PVC before the StatefulSet was garbage collected.
-        await Kubectl.RunAsync("delete", "pvc", "-l", $"storecluster.io/cluster={Name}");
         var applied = Stopwatch.StartNew();
         await Kubectl.ApplyAsync(
             $$"""

@@ -204,6 +204,15 @@ public sealed class BackupRunTests
     }
 
     [Fact]
+    public void A_running_backup_does_not_report_an_earlier_failure()
+    {
+        var failure = new AgentFailure(Now.AddMinutes(-1), "Member", "authentication is required");
+        var agents = Agents(Old).ToDictionary(pair => pair.Key, pair => pair.Value with { LastFailure = failure });
+        var run = BackupRun.Decide(Backup(Running()), Cluster(), agents, World.Now.AddSeconds(5));
+        Assert.DoesNotContain(failure.Message, run.Status.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_running_backup_reports_an_agent_file_path_as_its_Secret_and_key()
     {
         var key = new BackupKeyReference { Name = "orders-key" };

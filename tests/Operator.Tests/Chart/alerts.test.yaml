@@ -36,6 +36,29 @@ tests:
                 The cluster has lost quorum, or the operator cannot reach its members. Run "kubectl -n shop describe
                 storecluster orders" to find the cause.
               runbook_url: operator/docs/runbooks.md#storeclusterunavailable
+  - name: a degraded cluster alerts unless it is also not ready
+    interval: 1m
+    input_series:
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="Degraded",status="True"}
+        values: 1x20
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="Ready",status="True"}
+        values: 1x20
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="healing",type="Degraded",status="True"}
+        values: 1x20
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="healing",type="Ready",status="True"}
+        values: 0x20
+    alert_rule_test:
+      - { alertname: StoreClusterDegraded, eval_time: 14m, exp_alerts: [] }
+      - alertname: StoreClusterDegraded
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, cluster: orders }
+            exp_annotations:
+              summary: StoreCluster shop/orders tolerates fewer failures than it should.
+              description: >-
+                All members are serving, but too many share a node or a zone, or a sidecar is failing. Check the message
+                of the Degraded condition.
+              runbook_url: operator/docs/runbooks.md#storeclusterdegraded
   - name: a cluster that is not ready alerts only after 15 minutes
     interval: 1m
     input_series:

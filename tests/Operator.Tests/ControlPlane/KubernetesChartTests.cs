@@ -43,6 +43,24 @@ public sealed class KubernetesChartTests(ControlPlane plane)
         );
     }
 
+    [Theory]
+    [InlineData("rbac.secretNamespaces")]
+    [InlineData("rbac.writeNamespaces")]
+    [InlineData("watchNamespaces")]
+    public async Task An_upgrade_omits_a_listed_namespace_that_no_longer_exists(string value)
+    {
+        string[] release = ["listing", "--namespace", plane.Namespace];
+        string[] chart = [.. release, Repository.At("charts", "store-operator"), "--set", "image.tag=nowhere"];
+        (await Helm.TryAsync(["install", .. chart, "--set", $"{value}={{{plane.Namespace}}}"])).Succeeded();
+
+        var upgrade = await Helm.TryAsync(["upgrade", .. chart, "--set", $"{value}={{{plane.Namespace},vanished}}"]);
+        var manifest = await Helm.TryAsync(["get", "manifest", .. release]);
+        (await Helm.TryAsync(["uninstall", .. release])).Succeeded();
+
+        Assert.Contains("WARNING: Namespace vanished", upgrade.Succeeded().Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("vanished", manifest.Succeeded().Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_StoreCluster_that_was_never_reconciled_has_a_negative_observedGeneration()
     {

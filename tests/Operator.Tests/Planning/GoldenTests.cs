@@ -73,9 +73,9 @@ public sealed class GoldenTests
         yield return ClientService.Build(cluster);
         yield return DisruptionBudget.Build(cluster, voters: 1);
         if (cluster.Spec.IsAuthRequested)
-            yield return SystemUser.Operator.Build(cluster, "thrown");
+            yield return SystemUser.Operator.Build(cluster, "thrown", "setup");
         if (cluster.Spec is { IsAuthRequested: true, Backup: not null })
-            yield return SystemUser.Agents.Build(cluster, "thrown");
+            yield return SystemUser.Agents.Build(cluster, "thrown", "setup");
         yield return MemberStatefulSet.Build(
             Planner.Features,
             cluster,

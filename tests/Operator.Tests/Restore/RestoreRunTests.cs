@@ -929,6 +929,19 @@ public sealed class RestoreRunTests
         Assert.Equal("private", run.Status.Source!.EncryptionKeySecret!.Name);
     }
 
+    [Fact]
+    public void The_plan_for_a_primary_names_its_standby_and_how_it_copies_the_primary_again()
+    {
+        var cluster = BackedUp();
+        var context = CreateContext() with
+        {
+            Cluster = cluster with { Spec = cluster.Spec with { Replication = Site.Sites } },
+        };
+        var run = RestoreRun.Decide(Restore(new() { ClusterRef = new() { Name = "orders" } }), context, World.Now);
+        Assert.Contains("site east", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("spec.replication.rejoin", run.Status.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Returns a cluster whose backup agents have only the public encryption key.</summary>
     static StoreCluster ClusterWithPublicKey()
     {

@@ -47,6 +47,28 @@ public sealed class ReconcileLoopTests
         );
     }
 
+    [Theory]
+    [InlineData(typeof(TaskCanceledException), false)]
+    [InlineData(typeof(HttpRequestException), false)]
+    [InlineData(typeof(InvalidOperationException), true)]
+    public async Task Only_a_bug_is_logged_with_a_stack_trace(Type failure, bool hasTrace)
+    {
+        var (time, log) = (new FakeTimeProvider(), new RecordingLogger());
+        var store = new ObjectCache<StoreBackup>(_ => null);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        using var queue = new WorkQueue("test", time);
+        store.Upsert(Backup);
+        queue.Add(Key);
+        var controller = new CallbackReconciler(() => throw (Exception)Activator.CreateInstance(failure, "failed")!);
+
+        var running = new ReconcileLoop<StoreBackup>(queue, store, time, log).RunAsync(controller, 1, stop.Token);
+        await Wait.ForAsync(() => Task.FromResult(log.Written.Count), count => count > 0);
+        await stop.CancelAsync();
+        await running;
+
+        Assert.Equal(hasTrace, log.Written[0].Contains(failure.Name, StringComparison.Ordinal));
+    }
+
     /// <summary>
     /// An API error persists if, for example, a user adds the cluster's label to more PVCs than the operator's list
     /// limit allows. A single slow request is not enough to report the error.
@@ -160,6 +182,6 @@ public sealed class ReconcileLoopTests
             TState state,
             Exception? exception,
             Func<TState, Exception?, string> formatter
-        ) => Written.Add(formatter(state, exception));
+        ) => Written.Add($"{formatter(state, exception)}{exception}");
     }
 }

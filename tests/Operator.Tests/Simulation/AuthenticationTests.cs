@@ -42,22 +42,42 @@ public sealed class AuthenticationTests
         Assert.Contains(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
+    /// <summary>This is also the state after a restore of data whose passwords are unknown.</summary>
     [Fact]
-    public void A_locked_out_operator_backs_off_and_restores_its_user_once_it_has_the_root_password()
+    public void The_operator_resets_both_passwords_if_the_store_has_others()
     {
         using var simulation = CreateWithAuth();
-        var users = simulation.Store.Groups[0].Users;
-        users.Users.Remove(SystemUser.Operator.User);
-        users.SetPassword("root", "changed manually");
+        var users = ChangeBothPasswords(simulation);
+        simulation.Secret("root", "second");
+        simulation.Run(TimeSpan.FromMinutes(1));
+        simulation.RunUntilSettled(Cluster);
+        Assert.Equal("second", users.Users["root"].Password);
+        Assert.True(users.Users[SystemUser.Operator.User].Root);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_locked_out_operator_backs_off_until_it_has_the_root_password_or_a_member_restarts(bool isKnown)
+    {
+        using var simulation = CreateWithAuth();
+        var users = ChangeBothPasswords(simulation);
+        simulation.Delete("secrets", SystemUser.Operator.SecretOf(Cluster));
         simulation.RunUntil(
             () => Reason(simulation) == "LockedOut",
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );
+        simulation.Run(TimeSpan.FromSeconds(10));
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(2));
-        Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 10);
-        simulation.Secret("root", "changed manually");
+        // Each attempt tries three passwords, and is repeated every 30 seconds.
+        Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 15);
+
+        if (isKnown)
+            simulation.Secret("root", "changed manually");
+        else
+            simulation.Delete("pods", $"{Cluster}-1-0");
         simulation.RunUntilSettled(Cluster);
         Assert.True(users.Users[SystemUser.Operator.User].Root);
     }
@@ -259,6 +279,14 @@ public sealed class AuthenticationTests
         simulation.Apply("orders", Scenario.BackedUp(Scenario.WithAuth(Scenario.Spec(1)), "backups"));
         simulation.RunUntil(() => simulation.HasMember("orders-1"), TimeSpan.FromMinutes(1), () => "no member exists");
         Assert.NotNull(simulation.Table.Get("secrets", Simulation.Key("orders-agent-login")));
+    }
+
+    static SimulatedUsers ChangeBothPasswords(Simulation simulation)
+    {
+        var users = simulation.Store.Groups[0].Users;
+        users.Users.Remove(SystemUser.Operator.User);
+        users.SetPassword("root", "changed manually");
+        return users;
     }
 
     static Simulation CreateWithAuth()

@@ -21,6 +21,18 @@ public sealed class LostMemberTests
         RunUntilReplaced(simulation, "orders-4");
     }
 
+    [Fact]
+    public void The_only_member_is_not_restarted_before_a_requested_scale_up()
+    {
+        using var simulation = new Simulation();
+        simulation.Kubernetes.MissingImages.Add(BadImage);
+        simulation.Apply(Orders, Scenario.Spec(1));
+        simulation.RunUntilSettled(Orders);
+        simulation.Apply(Orders, Scenario.Spec(3) with { Image = BadImage });
+        simulation.Run(TimeSpan.FromMinutes(3));
+        Assert.True(simulation.HasCondition(Orders, ConditionTypes.Available, "True"), simulation.Describe(Orders));
+    }
+
     /// <summary>The rolling update has correctly stopped at the first member.</summary>
     [Fact]
     public void A_member_that_is_stuck_in_a_failed_update_is_replaced_when_its_node_is_lost()

@@ -93,7 +93,8 @@ static class SimulatedAuth
         var group = process.Group;
         if (!group.Users.Enabled)
             throw new SimulatedRejection(FailedPrecondition, "etcdserver: authentication is not enabled");
-        if (!group.Users.Users.TryGetValue(request.Name, out var user) || user.Password != request.Password)
+        var isSetup = request.Name == "root" && request.Password == process.SetupPassword;
+        if (!isSetup && group.Users.Users.GetValueOrDefault(request.Name)?.Password != request.Password)
             throw new SimulatedRejection(
                 InvalidArgument,
                 "etcdserver: authentication failed, invalid user ID or password"

@@ -540,14 +540,21 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     /// <summary>
     /// Selects a node for a pod. Among the available nodes that can access the pod's volume, the node with the fewest
-    /// pods is chosen. Returns <c>null</c> if no node qualifies.
+    /// members of its cluster is chosen, and then the one with the fewest pods. Returns <c>null</c> if no node
+    /// qualifies.
     /// </summary>
     string? Schedule(JsonObject pod) =>
         nodes
             .Where(node =>
                 !failedNodes.Contains(node) && !UnschedulableNodes.Contains(node) && volumes.CanSchedule(pod, node)
             )
-            .MinBy(node => table.List(Pods).Count(other => NodeOf(other) == node && other != pod));
+            .MinBy(node =>
+            {
+                var others = table.List(Pods).Where(other => NodeOf(other) == node && other != pod).ToList();
+                return (others.Count(other => ClusterOf(other) == ClusterOf(pod)), others.Count);
+            });
+
+    static string? ClusterOf(JsonObject pod) => (string?)pod["metadata"]!["labels"]?[Labels.Cluster];
 
     /// <summary>
     /// Marks a pod as unschedulable. The message uses the scheduler's current wording, which may change.

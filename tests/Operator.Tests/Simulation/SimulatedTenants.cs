@@ -25,7 +25,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
     public IMessage Reply(string method, byte[] body) =>
         method switch
         {
-            "Get" => Describe(Find(TenantGetRequest.Parser.ParseFrom(body).Name)),
+            "Get" => Get(TenantGetRequest.Parser.ParseFrom(body)),
             "List" => List(TenantListRequest.Parser.ParseFrom(body)),
             "Create" => Create(TenantCreateRequest.Parser.ParseFrom(body)),
             "Update" => Update(TenantUpdateRequest.Parser.ParseFrom(body)),
@@ -48,11 +48,15 @@ sealed class SimulatedTenants(SimulatedUsers users)
 
     TenantInfo Find(string name) => All.GetValueOrDefault(name) ?? throw new SimulatedRejection(NotFound, "not found");
 
-    TenantResponse Describe(TenantInfo stored)
+    TenantResponse Get(TenantGetRequest request) => Describe(Find(request.Name), request.WithIssuer);
+
+    TenantResponse Describe(TenantInfo stored, bool withIssuer = false)
     {
         var tenant = stored.Clone();
         tenant.Users.Add(UsersOf(tenant.Name));
         tenant.Endpoint?.KeyPem = ByteString.Empty;
+        if (!withIssuer)
+            tenant.Endpoint?.Issuer = ByteString.Empty;
         var quota = tenant.Limits?.QuotaBytes is > 0 and var own ? own : Settings.DefaultLimits.QuotaBytes;
         tenant.EffectiveLimits = new() { QuotaBytes = quota > 0 ? quota : -1 };
         return new() { Tenant = tenant };

@@ -449,6 +449,8 @@ sealed class Simulation : IDisposable
         operators.Clear();
     }
 
+    public void StartOperator() => operators.Add(NewOperator());
+
     /// <summary>
     /// Runs until the operators have written nothing for <paramref name="quiet"/>. Ticks get longer as the idle time
     /// grows.

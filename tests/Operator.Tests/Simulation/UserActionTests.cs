@@ -228,7 +228,7 @@ public sealed class UserActionTests
         simulation.Table.Forbidden.Add("PATCH persistentvolumeclaims");
         simulation.Apply(Orders, SpecWithQuota("32Gi", "16Gi"));
         simulation.RunUntil(
-            () => Quotas(simulation).Count(quota => quota == $"--quota-backend-bytes={8L << 30}") == 3,
+            () => Quotas(simulation).Count(quota => quota == $"--quota-backend-bytes={5L << 30}") == 3,
             TimeSpan.FromMinutes(4),
             () => simulation.Describe(Orders)
         );

@@ -74,17 +74,57 @@ public sealed class TenantCertificateTests
     }
 
     [Fact]
-    public void Deleting_the_CA_invalidates_the_old_certificates_and_issues_new_ones()
+    public void Emptying_the_CA_Secret_invalidates_the_old_certificates_and_issues_new_ones()
     {
         using var world = new TenantWorld(Allowing);
         world.Apply(Spec);
         world.RunUntilReady();
         string Entry(string key) => OwnedSecret.Text(world.Get<V1Secret>("etcd"), key)!;
         var leaked = Entry("tls.crt");
-        world.Simulation.Delete("secrets", world.CASecret.Name());
+        world.Resync();
+        world.Edit("secrets", Simulation.Key(world.CASecret.Name()), secret => secret.Remove("data"));
         world.Resync();
         Assert.True(CanConnect(world, Entry("ca.crt"), Entry("tls.crt")));
         Assert.False(CanConnect(world, Entry("ca.crt"), leaked));
+    }
+
+    [Fact]
+    public void A_lost_CA_Secret_is_recovered_from_the_store()
+    {
+        using var world = new TenantWorld(Allowing);
+        world.Apply(Spec);
+        world.RunUntilReady();
+        var issued = world.Get<V1Secret>("etcd");
+        world.Simulation.Delete("secrets", world.CASecret.Name());
+        world.Resync();
+        Assert.NotNull(world.CASecret);
+        Assert.True(CanConnect(world, OwnedSecret.Text(issued, "ca.crt")!, OwnedSecret.Text(issued, "tls.crt")!));
+    }
+
+    /// <summary>A restore reverts the store's copy, and a standby's Secret misses the replacement.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replaced_CA_does_not_return_from_an_outdated_copy(bool isStoreOutdated)
+    {
+        using var world = new TenantWorld(Allowing);
+        world.Apply(Spec);
+        world.RunUntilReady();
+        world.Resync();
+        var key = Simulation.Key(world.CASecret.Name());
+        var (data, endpoint) = (world.Table.Get("secrets", key)!["data"]!, world.Stored.Endpoint);
+        world.Edit("secrets", key, secret => secret.Remove("data"));
+        world.Resync();
+        var replaced = world.Stored.Endpoint.ClientCaPem;
+
+        if (isStoreOutdated)
+            world.Stored.Endpoint = endpoint;
+        else
+            world.Edit("secrets", key, secret => secret["data"] = data.DeepClone());
+        world.Resync();
+
+        Assert.NotEqual(endpoint.ClientCaPem, replaced);
+        Assert.Equal(replaced, world.Stored.Endpoint.ClientCaPem);
     }
 
     static bool CanConnect(TenantWorld world, string ca, string certificate) =>

@@ -63,13 +63,13 @@
 - spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, resources: {requests: {cpu: 2}, limits: {cpu: 1}}}}
   rejected: 'requests.cpu must not exceed limits.cpu'
 
-# The quota must fit on the volume.
-- spec: {server: {quota: 6Gi}}
-- spec: {server: {quota: 8Gi}, storage: {size: 10Gi}}
-- spec: {server: {quota: 7Gi}}
-  rejected: 'must not exceed 80% of storage.size'
+# Two copies of the data must fit on the volume.
+- spec: {server: {quota: 4Gi}}
+- spec: {server: {quota: 5Gi}, storage: {size: 10Gi}}
+- spec: {server: {quota: 5Gi}}
+  rejected: 'must not exceed half of storage.size'
 - spec: {server: {quota: 2Gi}, storage: {size: 2Gi}}
-  rejected: 'must not exceed 80% of storage.size'
+  rejected: 'must not exceed half of storage.size'
 
 # Volume classes.
 - spec: {storage: {storageClassName: '', volumeAttributesClassName: ''}}

@@ -101,7 +101,7 @@ apiVersion: v1
 data:
   username: c3RvcmUtb3BlcmF0b3I=
   password: dGhyb3du
-  setup-password: M2MyNTllZDNkZWIzZTI3Y2I4MzI3M2FjMzc2MjFkZjhhYmM3NmQ2ZjczZDAwZDMyY2ZlYmIyZDRkYTVjYzM1Zg==
+  setup-password: c2V0dXA=
 immutable: true
 kind: Secret
 metadata:
@@ -116,7 +116,7 @@ apiVersion: v1
 data:
   username: c3RvcmUtYWdlbnQ=
   password: dGhyb3du
-immutable: true
+immutable: false
 kind: Secret
 metadata:
   labels:
@@ -143,8 +143,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: f1b3a0606de9b915
-    storecluster.io/checksum: "73287b7d5ce67527"
+    storecluster.io/applied-hash: "3920f4f9c6f61c58"
+    storecluster.io/checksum: "3b68790b12b96fef"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -171,7 +171,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "5290e6fb4f3fec14"
+        storecluster.io/template-hash: "9a713db44262f97a"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -230,6 +230,20 @@ spec:
                 secretKeyRef:
                   key: setup-password
                   name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -538,8 +552,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: cbaddde163c2dee4
-    storecluster.io/checksum: "923a089e78132e75"
+    storecluster.io/applied-hash: "45c9cfe320f9a1c1"
+    storecluster.io/checksum: fbcd5db32e66ef87
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -566,7 +580,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "5290e6fb4f3fec14"
+        storecluster.io/template-hash: "9a713db44262f97a"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -625,6 +639,20 @@ spec:
                 secretKeyRef:
                   key: setup-password
                   name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

@@ -104,7 +104,7 @@ apiVersion: v1
 data:
   username: c3RvcmUtb3BlcmF0b3I=
   password: dGhyb3du
-  setup-password: M2MyNTllZDNkZWIzZTI3Y2I4MzI3M2FjMzc2MjFkZjhhYmM3NmQ2ZjczZDAwZDMyY2ZlYmIyZDRkYTVjYzM1Zg==
+  setup-password: c2V0dXA=
 immutable: true
 kind: Secret
 metadata:
@@ -130,8 +130,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash team
-    storecluster.io/applied-hash: ec23c08f0561c1c6
-    storecluster.io/checksum: "3e64130008165a69"
+    storecluster.io/applied-hash: "6952fa9bce29a33b"
+    storecluster.io/checksum: "6ea9fd7456cf07e1"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -158,7 +158,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "32da30eae4f50b39"
+        storecluster.io/template-hash: "0fca5f5a2c158adb"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -229,6 +229,20 @@ spec:
                 secretKeyRef:
                   key: setup-password
                   name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"
@@ -370,6 +384,11 @@ spec:
           storecluster.io/cluster: orders
           storecluster.io/member: orders-1
         name: data
+        ownerReferences:
+          - apiVersion: storecluster.io/v1beta1
+            kind: StoreCluster
+            name: orders
+            uid: "00000000-0000-0000-0000-000000000001"
       spec:
         accessModes:
           - ReadWriteOnce
@@ -386,8 +405,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash team
-    storecluster.io/applied-hash: "3218ad1e2fcbfe4b"
-    storecluster.io/checksum: "32252af41c05d143"
+    storecluster.io/applied-hash: d849f0131e08a4ee
+    storecluster.io/checksum: "216250df80a1f8ab"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -414,7 +433,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "32da30eae4f50b39"
+        storecluster.io/template-hash: "0fca5f5a2c158adb"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -485,6 +504,20 @@ spec:
                 secretKeyRef:
                   key: setup-password
                   name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
             - name: TZ
               value: UTC
           image: "registry.example:5000/team/store:1.4.2"
@@ -626,6 +659,11 @@ spec:
           storecluster.io/cluster: orders
           storecluster.io/member: orders-2
         name: data
+        ownerReferences:
+          - apiVersion: storecluster.io/v1beta1
+            kind: StoreCluster
+            name: orders
+            uid: "00000000-0000-0000-0000-000000000001"
       spec:
         accessModes:
           - ReadWriteOnce

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "609cca76ec0377a2"
-    storecluster.io/checksum: "3446e902d62bcaa9"
+    storecluster.io/applied-hash: "3a25d9cb8723dcab"
+    storecluster.io/checksum: "0b7cc991f920ab8c"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "86753deeb4cb59a8"
+        storecluster.io/template-hash: "45cc2e48ab80ffad"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -185,6 +185,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -316,8 +328,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: b231dc67673a5ba1
-    storecluster.io/checksum: "94168cc75696c640"
+    storecluster.io/applied-hash: "3194466caa8ca4d4"
+    storecluster.io/checksum: "472130e9ee256b77"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -344,7 +356,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "86753deeb4cb59a8"
+        storecluster.io/template-hash: "45cc2e48ab80ffad"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -396,6 +408,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: e4ce5f3294957e7a
-    storecluster.io/checksum: "3c08ef22016d1d82"
+    storecluster.io/applied-hash: "6504318bb94d5077"
+    storecluster.io/checksum: "0683b80406be2b40"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "93e97e726aa7e846"
+        storecluster.io/template-hash: e003967b8b06e18b
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -184,6 +184,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -315,8 +327,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "780f6953967b3f59"
-    storecluster.io/checksum: c8032dd8e242e22b
+    storecluster.io/applied-hash: "66694542fb494efc"
+    storecluster.io/checksum: "490a103b2c17ee52"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +355,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "93e97e726aa7e846"
+        storecluster.io/template-hash: e003967b8b06e18b
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -394,6 +406,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

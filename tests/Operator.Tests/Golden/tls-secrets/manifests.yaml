@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: e11aeb36cbb86477
-    storecluster.io/checksum: "24295eaf25a3e8de"
+    storecluster.io/applied-hash: a30f3382fb302207
+    storecluster.io/checksum: "6121e3776eeb9c1b"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "69627cb857e04d69"
+        storecluster.io/template-hash: "03518c4537cd2eb6"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -185,6 +185,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -316,8 +328,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "43df0b7ab7d2149e"
-    storecluster.io/checksum: a7166c6eab2b54a2
+    storecluster.io/applied-hash: "515f00335c4b43d2"
+    storecluster.io/checksum: "703d89971d4f1407"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -344,7 +356,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/template-hash: "69627cb857e04d69"
+        storecluster.io/template-hash: "03518c4537cd2eb6"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -396,6 +408,18 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
           image: "registry.example/store:1.0"
           imagePullPolicy: IfNotPresent
           livenessProbe:

@@ -1,0 +1,26 @@
+using Operator.Api;
+
+namespace Operator.Core.Replication;
+
+/// <summary>Describes what restoring or rebuilding a primary means for its standbys.</summary>
+static class SiteAdvice
+{
+    /// <summary>Returns the sentences to append to a plan, or an empty string if there are no standbys.</summary>
+    public static string BeforeRepair(StoreCluster cluster) =>
+        StandbysOf(cluster) is { } sites
+            ? $". The standby at site {sites} keeps the writes that this cluster loses, so promote it instead if you"
+                + " need them. Otherwise, it stops replicating until you set its spec.replication.rejoin. This cluster"
+                + " serves only after it has reached every site"
+            : "";
+
+    /// <summary>Returns the sentence to append to a result, or an empty string if there are no standbys.</summary>
+    public static string AfterRepair(StoreCluster cluster) =>
+        StandbysOf(cluster) is { } sites
+            ? $". If site {sites} reports Diverged, set its spec.replication.rejoin to copy this cluster again"
+            : "";
+
+    static string? StandbysOf(StoreCluster cluster) =>
+        cluster is { IsPrimary: true, Spec.Replication: { Sites: { } sites, Site: var own } }
+            ? string.Join(" or ", sites.Select(site => site.Name).Where(name => name != own))
+            : null;
+}
