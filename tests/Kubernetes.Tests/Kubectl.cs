@@ -65,6 +65,20 @@ static class Kubectl
         }
     }
 
+    /// <summary>Reads built-in resources without starting kubectl.</summary>
+    /// <exception cref="InvalidOperationException">The API server returned an error or did not respond.</exception>
+    public static async Task<T> ReadAsync<T>(Func<ICoreV1Operations, Task<T>> read)
+    {
+        try
+        {
+            return await read(Server.Value.CoreV1);
+        }
+        catch (Exception failure) when (failure is HttpOperationException or HttpRequestException)
+        {
+            throw new InvalidOperationException($"{typeof(T).Name}: {failure.Message}", failure);
+        }
+    }
+
     static readonly Lazy<k8s.Kubernetes> Server = new(() =>
         new k8s.Kubernetes(KubernetesClientConfiguration.BuildDefaultConfig())
     );

@@ -1,3 +1,4 @@
+using k8s.Models;
 using Xunit;
 
 namespace Kubernetes.Tests;
@@ -37,6 +38,17 @@ public sealed class KubernetesDemo : IAsyncLifetime
     {
         var address = await Kubectl.RunAsync("get", "service", name, "-o", "jsonpath={.spec.clusterIP}");
         return await ClientEndpoint.OpenAsync(name, $"http://{address}:2379");
+    }
+
+    /// <summary>Sends SIGKILL through the node's containerd, because the image has no shell.</summary>
+    internal static async Task KillContainerAsync(V1Pod pod, string name)
+    {
+        var container = pod.Status.ContainerStatuses.Single(status => status.Name == name).ContainerID.Split("://")[1];
+        var script = $"""
+            . {LocalKubernetes.Scripts}/lib.sh
+            nsenter -t "$(node_pid {pod.Spec.NodeName})" -m -n -p -- ctr -n k8s.io tasks kill -s SIGKILL {container}
+            """;
+        (await Cluster.ShellAsync(script, TimeSpan.FromMinutes(1))).Succeeded();
     }
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();

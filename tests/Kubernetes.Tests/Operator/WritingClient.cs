@@ -6,6 +6,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Grpc.Net.Client.Configuration;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Mvccpb;
 using Xunit;
 
 namespace Kubernetes.Tests;
@@ -33,6 +34,7 @@ sealed class WritingClient : IAsyncDisposable
     };
 
     readonly TimeSpan writeTimeout;
+    readonly TimeSpan pause;
     readonly Func<SocketsHttpHandler> dial;
     readonly ConcurrentDictionary<string, long> acknowledged = new(StringComparer.Ordinal);
     readonly CancellationTokenSource stop = new();
@@ -48,8 +50,15 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>Starts writing.</summary>
     /// <param name="dial">Creates the connection handler. The default uses plaintext.</param>
     /// <param name="writeTimeout">The timeout of each write. The default is two seconds.</param>
-    public WritingClient(string endpoint, Func<SocketsHttpHandler>? dial = null, TimeSpan? writeTimeout = null)
+    /// <param name="pause">The pause after each write. The default is 20 ms.</param>
+    public WritingClient(
+        string endpoint,
+        Func<SocketsHttpHandler>? dial = null,
+        TimeSpan? writeTimeout = null,
+        TimeSpan? pause = null
+    )
     {
+        this.pause = pause ?? TimeSpan.FromMilliseconds(20);
         this.writeTimeout = writeTimeout ?? TimeSpan.FromSeconds(2);
         this.endpoint = endpoint;
         this.dial = dial ?? (() => new SocketsHttpHandler());
@@ -61,6 +70,9 @@ sealed class WritingClient : IAsyncDisposable
         : this(endpoint.Url, endpoint.Dial) { }
 
     public int Acknowledged => acknowledged.Count;
+
+    /// <summary>The acknowledged keys, in the order in which they were written.</summary>
+    public IReadOnlyList<string> AcknowledgedKeys => [.. acknowledged.Keys.Order(StringComparer.Ordinal)];
 
     /// <summary>The number of writes that were not acknowledged.</summary>
     public int Failures => Volatile.Read(ref failures);
@@ -127,10 +139,7 @@ sealed class WritingClient : IAsyncDisposable
     public async Task AssertNoWritesLostAsync()
     {
         var expected = acknowledged.ToArray();
-        using var reader = ConnectWithRetries();
-        var all = new RangeRequest { Key = ByteString.CopyFromUtf8("w/"), RangeEnd = ByteString.CopyFromUtf8("w0") };
-        var response = await new KV.KVClient(reader).RangeAsync(all, deadline: DateTime.UtcNow + CallTimeout);
-        var found = response.Kvs.ToDictionary(kv => kv.Key.ToStringUtf8(), kv => kv, StringComparer.Ordinal);
+        var found = await ReadAllAsync();
         foreach (var (key, revision) in expected)
         {
             Assert.True(
@@ -142,6 +151,15 @@ sealed class WritingClient : IAsyncDisposable
                 $"{key} was acknowledged at revision {revision}, but the store has {kv}"
             );
         }
+    }
+
+    /// <summary>Returns the keys that this client has written and that the store contains.</summary>
+    public async Task<IReadOnlyDictionary<string, KeyValue>> ReadAllAsync()
+    {
+        using var reader = ConnectWithRetries();
+        var all = new RangeRequest { Key = ByteString.CopyFromUtf8("w/"), RangeEnd = ByteString.CopyFromUtf8("w0") };
+        var response = await new KV.KVClient(reader).RangeAsync(all, deadline: DateTime.UtcNow + CallTimeout);
+        return response.Kvs.ToDictionary(kv => kv.Key.ToStringUtf8(), kv => kv, StringComparer.Ordinal);
     }
 
     /// <summary>Returns the Raft term of a member behind the Service. The term increases with each election.</summary>
@@ -185,7 +203,7 @@ sealed class WritingClient : IAsyncDisposable
                 RecordResponse();
                 // This write rate is high enough to cover every phase of a change, and low enough to leave CPU time for
                 // the cluster.
-                await Task.Delay(TimeSpan.FromMilliseconds(20));
+                await Task.Delay(pause);
             }
             catch (RpcException failure)
             {
@@ -195,7 +213,7 @@ sealed class WritingClient : IAsyncDisposable
                 // closing it, so reconnect to reach another pod.
                 channel.Dispose();
                 channel = Connect();
-                await Task.Delay(TimeSpan.FromMilliseconds(20));
+                await Task.Delay(pause);
             }
             finally
             {

@@ -1,8 +1,5 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using Google.Protobuf;
-using Grpc.Core;
-using Store.Protocol.Etcdserverpb;
 using Xunit;
 
 namespace Kubernetes.Tests;
@@ -10,21 +7,40 @@ namespace Kubernetes.Tests;
 /// <summary>
 /// The StoreCluster "orders" of the operator's guides, with authentication, backups and a tenant, in its own namespace.
 /// </summary>
-sealed class GuideCluster(ObjectServer bucket, int replicas) : IAsyncDisposable
+sealed class GuideCluster : IAsyncDisposable
 {
-    static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
-    static readonly ByteString Key = ByteString.CopyFromUtf8("key");
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
 
-    /// <summary>The administrator's working directory, which has the copy of the encryption key.</summary>
-    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("guide-");
+    readonly Workstation workstation;
+
+    GuideCluster(ObjectServer bucket)
+    {
+        Bucket = bucket;
+        workstation = new Workstation(("guide", Namespace));
+        Tenant = new GuideTenant(Namespace);
+    }
 
     public string Namespace { get; } = $"guide-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
 
+    public ObjectServer Bucket { get; }
+
+    public GuideTenant Tenant { get; }
+
+    /// <summary>Returns a namespace that has only the root Secret.</summary>
+    public static async Task<GuideCluster> PrepareAsync()
+    {
+        var cluster = new GuideCluster(await ObjectServer.StartAsync());
+        await cluster.CreateNamespaceAsync();
+        return cluster;
+    }
+
     /// <summary>Creates the cluster, and asserts that it never reports the condition of a backup alert.</summary>
-    public async Task CreateAsync()
+    /// <param name="spec">Fields that replace those of the manifest, as YAML in flow style.</param>
+    public async Task CreateAsync(int replicas, string spec = "")
     {
         await RunAsync("openssl rand -hex 32 > key");
-        await ApplyAsync("key");
+        await CreateBackupSecretAsync("key");
+        await ApplyAsync($"replicas: {replicas}, {BackupSpec}, {spec}");
         await UntilAsync("a verified backup", status =>
         {
             Assert.True(StoreClusterFixture.Condition(status, "BackupReady") != "False", $"{status}");
@@ -33,99 +49,80 @@ sealed class GuideCluster(ObjectServer bucket, int replicas) : IAsyncDisposable
         });
     }
 
-    public async Task ApplyAsync(string keyFile)
-    {
-        await Kubectl.RunAsync("create", "namespace", Namespace);
-        await RunAsync(
+    public string BackupSpec =>
+        $"backup: {{target: {Bucket.Target("orders-backup")}, encryptionKeySecretRef: {{name: orders-backup}}}}";
+
+    /// <summary>Creates the namespace, with a root password that no earlier one had.</summary>
+    public Task CreateNamespaceAsync() =>
+        RunAsync(
+            $"""
+            kubectl create namespace {Namespace}
+            kubectl create secret generic orders-root --from-literal=password=$(openssl rand -hex 16)
+            """
+        );
+
+    public Task CreateBackupSecretAsync(string keyFile) =>
+        RunAsync(
+            $"kubectl create secret generic orders-backup --from-file=key={keyFile}"
+                + " --from-literal=access-key-id=test --from-literal=secret-access-key=testsecret"
+        );
+
+    /// <summary>Saves the manifest as orders.yaml, and applies it.</summary>
+    public Task ApplyAsync(string spec) =>
+        RunAsync(
             $$"""
-            kubectl create secret generic orders-root --from-literal=password=secret
-            kubectl create secret generic orders-backup --from-file=key={{keyFile}} \
-              --from-literal=access-key-id=test --from-literal=secret-access-key=testsecret
-            kubectl apply -f - <<'END'
+            cat > orders.yaml <<'END'
             apiVersion: storecluster.io/v1beta1
             kind: StoreCluster
             metadata: {name: orders}
-            spec:
-              replicas: {{replicas}}
-              storage: {size: 1Gi}
-              update: {minReadySeconds: 1}
-              auth: {rootSecretRef: {name: orders-root} }
-              tenants: {}
-              backup:
-                target: {{bucket.Target("orders-backup")}}
-                encryptionKeySecretRef: {name: orders-backup}
+            spec: {update: {minReadySeconds: 1}, auth: {rootSecretRef: {name: orders-root} }, tenants: {}, {{spec}} }
             ---
             apiVersion: storecluster.io/v1beta1
             kind: StoreTenant
             metadata: {name: shop}
             spec: {clusterRef: {name: orders}, quota: 100Mi, secret: {name: shop} }
             END
+            kubectl apply -f orders.yaml
             """
         );
-    }
 
-    /// <summary>Runs the first code block of a section in operator/docs, and returns its output.</summary>
-    /// <param name="confirm">Whether the last command prompts for confirmation.</param>
-    public Task<string> FollowAsync(string page, string heading, bool confirm = false)
-    {
-        var section = File.ReadAllText(Repository.At("operator/docs", page)).Split($"## {heading}\n")[1];
-        return RunAsync(section.Split("```\n")[1].TrimEnd() + (confirm ? " --yes" : ""));
-    }
+    /// <inheritdoc cref="Workstation.RunAsync"/>
+    public Task<string> RunAsync(string script, params (string Example, string Value)[] values) =>
+        workstation.RunAsync(script, values);
 
-    /// <summary>Runs a script in which kubectl has the plugin and uses the cluster's namespace.</summary>
-    public async Task<string> RunAsync(string script)
-    {
-        var plugin = Path.GetDirectoryName(Repository.Built("operator/Operator.Cli", "kubectl-storecluster"));
-        var setup =
-            $$"""cd {{directory}}; PATH={{plugin}}:$PATH; kubectl() { command kubectl "$@" -n {{Namespace}}; }""";
-        return (await Shell.RunAsync("bash", ["-ec", $"{setup}\n{script}"], null, Limit)).Succeeded().Output;
-    }
+    public Task PatchAsync(string spec) =>
+        RunAsync($"kubectl patch storecluster orders --type merge -p 'spec: {{{spec}}}'");
 
-    public Task<JsonElement> UntilAsync(string description, Func<JsonElement, bool> predicate) =>
-        StoreClusterFixture.UntilAsync(description, predicate, "orders", Namespace, Limit);
+    /// <summary>Deletes the volumes and the pods of members.</summary>
+    public Task LoseAsync(params IEnumerable<string> members) =>
+        RunAsync(
+            $"kubectl delete --wait=false {string.Join(' ', members.Select(name => $"pvc/data-{name}-0 pod/{name}-0"))}"
+        );
+
+    public Task<JsonElement> UntilAsync(
+        string description,
+        Func<JsonElement, bool> predicate,
+        string name = "orders"
+    ) => StoreClusterFixture.UntilAsync(description, predicate, name, Namespace, Limit);
 
     public Task<JsonElement> UntilReasonAsync(string type, string reason) =>
         UntilAsync($"{type} with reason {reason}", status => StoreClusterFixture.Reason(status, type) == reason);
 
     public Task<JsonElement> UntilHealthyAsync() => UntilAsync("a ready cluster with backups", IsHealthy);
 
-    public Task PutAsync(string value) =>
-        AsTenantAsync(
-            (kv, options) => kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFromUtf8(value) }, options)
-        );
-
-    public async Task<string> GetAsync() =>
-        Assert
-            .Single((await AsTenantAsync((kv, options) => kv.RangeAsync(new() { Key = Key }, options))).Kvs)
-            .Value.ToStringUtf8();
-
     public async ValueTask DisposeAsync()
     {
-        directory.Delete(recursive: true);
+        workstation.Dispose();
         await Kubectl.RunAsync("delete", "namespace", Namespace, "--ignore-not-found");
+        await Bucket.DisposeAsync();
     }
 
-    bool IsHealthy(JsonElement status) =>
-        StoreClusterFixture.IsReadyWith(status, replicas)
+    public static bool IsHealthy(JsonElement status) =>
+        StoreClusterFixture.Ready(status)
+        && StoreClusterFixture.Condition(status, "AuthReady") == "True"
         && StoreClusterFixture.Condition(status, "BackupReady") == "True"
         && StoreClusterFixture.Condition(status, "Degraded") is null;
 
-    /// <summary>Sends one request on a new connection through the tenant's Service.</summary>
-    async Task<T> AsTenantAsync<T>(Func<KV.KVClient, CallOptions, AsyncUnaryCall<T>> call)
-    {
-        var status = await TenantClusterFixture.UntilAsync(
-            "storetenants",
-            "shop",
-            Namespace,
-            StoreClusterFixture.Ready
-        );
-        var secret = await TenantClusterFixture.ReadSecretAsync(Namespace, "shop");
-        using var channel = await ServiceAddress.ConnectAsync(
-            status.GetProperty("endpoints")[0].GetString()!,
-            secret["ca.crt"],
-            secret["tls.crt"],
-            secret["tls.key"]
-        );
-        return await call(new(channel), new(deadline: DateTime.UtcNow + Limit));
-    }
+    public static string Backup(JsonElement status, string field) =>
+        $"{status.GetProperty("backup").GetProperty(field)}";
 }

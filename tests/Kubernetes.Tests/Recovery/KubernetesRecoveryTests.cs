@@ -1,14 +1,12 @@
-using System.Text.Json;
 using Xunit;
+using static Kubernetes.Tests.Guide;
 
 namespace Kubernetes.Tests;
 
-/// <summary>Causes disasters on real pods, and recovers with the commands in the operator's guides.</summary>
+/// <summary>Loses a whole cluster or its agents on real pods, and follows the disaster recovery guide.</summary>
 [Collection<KubernetesInstallation>]
 public sealed class KubernetesRecoveryTests
 {
-    const string Recovery = "disaster-recovery.md";
-
     [Fact]
     public Task A_single_member_is_restored_after_the_loss_of_its_volume() => LoseAllVolumesAsync(replicas: 1);
 
@@ -18,42 +16,80 @@ public sealed class KubernetesRecoveryTests
 
     [Fact]
     [Soak(Shard.KubernetesRecovery)]
-    public async Task A_deleted_namespace_is_rebuilt_from_its_manifest_after_a_key_rotation()
+    public async Task A_deleted_namespace_is_rebuilt_with_only_the_rotated_backup_keys()
     {
-        await using var bucket = await ObjectServer.StartAsync();
-        await using var cluster = new GuideCluster(bucket, replicas: 1);
-        await cluster.CreateAsync();
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 1);
         var before = await cluster.UntilHealthyAsync();
 
-        await cluster.FollowAsync("backup-and-restore.md", "Rotate the encryption key");
+        await cluster.RunAsync(Backups.Find("> keys"));
         var after = await cluster.UntilAsync("a second full backup", status =>
-            Backup(status, "fullBackupCount") == "2"
+            GuideCluster.Backup(status, "fullBackupCount") == "2"
         );
-        Assert.Equal(Backup(before, "recoverableFrom"), Backup(after, "recoverableFrom"));
-        await cluster.PutAsync("precious");
-        await cluster.RunAsync("kubectl storecluster backup orders --verify");
+        Assert.Equal(GuideCluster.Backup(before, "recoverableFrom"), GuideCluster.Backup(after, "recoverableFrom"));
+        await cluster.Tenant.PutAsync("precious");
+        await cluster.RunAsync(Backups.Find("--verify"));
+        var ca = await cluster.RunAsync(@"kubectl get secret shop -o jsonpath='{.data.ca\.crt}'");
 
-        await Kubectl.RunAsync("delete", "namespace", cluster.Namespace);
-        await cluster.ApplyAsync(keyFile: "keys");
+        await cluster.RunAsync($"kubectl delete namespace {cluster.Namespace}");
+        await cluster.CreateNamespaceAsync();
+        await cluster.CreateBackupSecretAsync(keyFile: "keys");
+        await cluster.RunAsync("kubectl apply -f orders.yaml");
         await cluster.UntilReasonAsync("Ready", "BackupCheckFailed");
-        var listed = await cluster.FollowAsync(Recovery, "Rebuild a cluster from its manifest");
-        Assert.Matches($@"{Backup(before, "backupSetID")} +{cluster.Namespace}/orders +\d+ +1,2 ", listed);
+        var listed = await cluster.RunAsync(Recovery.Find("existingBackups"));
+        Assert.Matches($@"{GuideCluster.Backup(before, "backupSetID")} +{cluster.Namespace}/orders +\d+ +1,2 ", listed);
         await cluster.UntilHealthyAsync();
-        Assert.Equal("precious", await cluster.GetAsync());
+        cluster.Tenant.Restart();
+        Assert.Equal("precious", await cluster.Tenant.GetAsync());
+        Assert.Equal(ca, await cluster.RunAsync(@"kubectl get secret shop -o jsonpath='{.data.ca\.crt}'"));
+    }
+
+    [Fact]
+    [Soak(Shard.KubernetesRecovery)]
+    public async Task A_deleted_StoreCluster_resumes_without_its_passwords_and_can_be_deleted_with_its_volumes()
+    {
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 1);
+        await cluster.Tenant.PutAsync("precious");
+        var image = await cluster.RunAsync("kubectl get pod orders-1-0 -o jsonpath='{.spec.containers[0].image}'");
+
+        await cluster.RunAsync("kubectl delete storecluster orders --cascade=foreground");
+        Assert.Contains("orders-1", await InspectVolumeAsync(cluster, image), StringComparison.Ordinal);
+        await cluster.RunAsync(
+            """
+            kubectl delete secret orders-root orders-operator-login
+            kubectl create secret generic orders-root --from-literal=password=another
+            sed -i 's/tenants: {}/&, storage: {retentionPolicy: {whenDeleted: Delete}}/' orders.yaml
+            kubectl apply -f orders.yaml
+            """
+        );
+        await cluster.UntilHealthyAsync();
+        Assert.Equal("precious", await cluster.Tenant.GetAsync());
+        await cluster.RunAsync("kubectl storecluster etcdctl orders -- user list");
+        await cluster.RunAsync("kubectl delete secret orders-agent-login --wait=false");
+        await cluster.RunAsync("kubectl wait --for=create secret/orders-agent-login --timeout=1m");
+        await cluster.UntilHealthyAsync();
+        await cluster.RunAsync("kubectl storecluster backup orders");
+
+        // Only the PVC's template can give it an owner while the operator is paused.
+        await cluster.PatchAsync("paused: true");
+        await cluster.UntilReasonAsync("Ready", "Paused");
+        await cluster.LoseAsync("orders-1");
+        await cluster.UntilReasonAsync("Available", "QuorumLost");
+        await cluster.RunAsync("kubectl delete storecluster orders; kubectl wait --for=delete pvc --all --timeout=2m");
     }
 
     [Fact]
     [Soak(Shard.KubernetesRecovery)]
     public async Task Clients_are_served_while_all_agents_crash_and_the_corrected_spec_is_rolled_out()
     {
-        await using var bucket = await ObjectServer.StartAsync();
-        await using var cluster = new GuideCluster(bucket, replicas: 3);
-        await cluster.CreateAsync();
-        const string patch = "kubectl patch storecluster orders --type merge -p";
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 3);
         const string probe = "{tcpSocket: {port: 9}, initialDelaySeconds: 1, periodSeconds: 1, failureThreshold: 1}";
-        const string agent = $"{{name: backup-agent, livenessProbe: {probe}}}";
 
-        await cluster.RunAsync($"{patch} 'spec: {{podTemplate: {{spec: {{containers: [{agent}]}}}}}}'");
+        await cluster.PatchAsync(
+            $"podTemplate: {{spec: {{containers: [{{name: backup-agent, livenessProbe: {probe}}}]}}}}"
+        );
         await cluster.UntilAsync("the end of the update", StoreClusterFixture.Ready);
         await cluster.UntilReasonAsync("Degraded", "SidecarNotReady");
         // Repeat until a write has started and finished without any ready pod.
@@ -61,41 +97,60 @@ public sealed class KubernetesRecoveryTests
             async () =>
             {
                 var ready = await CountReadyPodsAsync(cluster);
-                await cluster.PutAsync("served");
+                await cluster.Tenant.PutAsync("served");
                 return ready + await CountReadyPodsAsync(cluster) == 0 ? null : "some pods are still ready";
             },
             TimeSpan.FromMinutes(3)
         );
 
-        await cluster.RunAsync($"{patch} 'spec: {{podTemplate: null}}'");
+        await cluster.PatchAsync("podTemplate: null");
         await cluster.UntilHealthyAsync();
-        Assert.Equal("served", await cluster.GetAsync());
+        Assert.Equal("served", await cluster.Tenant.GetAsync());
     }
 
     static async Task LoseAllVolumesAsync(int replicas)
     {
-        await using var bucket = await ObjectServer.StartAsync();
-        await using var cluster = new GuideCluster(bucket, replicas);
-        await cluster.CreateAsync();
-        await cluster.PutAsync("precious");
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas);
+        await cluster.Tenant.PutAsync("precious");
         await cluster.RunAsync("kubectl storecluster backup orders --verify");
 
         await cluster.RunAsync("kubectl delete pvc,pods --all --wait=false");
         await cluster.UntilReasonAsync("Ready", "QuorumLost");
         await cluster.UntilReasonAsync("BackupReady", "NotObserved");
-        Assert.Contains(
-            "you can restore",
-            await cluster.RunAsync("kubectl storecluster backups orders"),
-            StringComparison.Ordinal
-        );
+        var diagnosis = await cluster.RunAsync(Recovery.Find("kubectl storecluster status orders"));
+        Assert.Contains("QuorumLost", diagnosis, StringComparison.Ordinal);
+        var backups = await cluster.RunAsync("kubectl storecluster backups orders");
+        Assert.Contains("you can restore", backups, StringComparison.Ordinal);
 
-        await cluster.FollowAsync(Recovery, "Recover from the loss of all volumes", confirm: true);
+        await cluster.RunAsync(Recovery.Find("--safety-backup None"));
         await cluster.UntilHealthyAsync();
-        Assert.Equal("precious", await cluster.GetAsync());
+        Assert.Equal("precious", await cluster.Tenant.GetAsync());
     }
 
-    static async Task<int> CountReadyPodsAsync(GuideCluster cluster) =>
-        (await cluster.RunAsync("kubectl get pods")).AsSpan().Count(" 2/2 ");
+    static Task<string> InspectVolumeAsync(GuideCluster cluster, string image) =>
+        cluster.RunAsync(
+            $$"""
+            kubectl apply -f - >/dev/null <<'END'
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: inspect}
+            spec:
+              restartPolicy: Never
+              volumes: [{name: data, persistentVolumeClaim: {claimName: data-orders-1-0} }]
+              containers:
+                - name: inspect
+                  image: {{image}}
+                  command: {{System.Text.Json.JsonSerializer.Serialize(Recovery.Find("store inspect").Split(' '))}}
+                  volumeMounts: [{name: data, mountPath: /data}]
+            END
+            kubectl wait pod inspect --for=jsonpath='{.status.phase}'=Succeeded --timeout=2m
+            kubectl logs inspect
+            kubectl delete pod inspect
+            """,
+            ("MEMBER", "orders-1")
+        );
 
-    static string Backup(JsonElement status, string field) => $"{status.GetProperty("backup").GetProperty(field)}";
+    static async Task<int> CountReadyPodsAsync(GuideCluster cluster) =>
+        (await Kubectl.RunAsync("get", "pods", "-n", cluster.Namespace)).AsSpan().Count(" 2/2 ");
 }

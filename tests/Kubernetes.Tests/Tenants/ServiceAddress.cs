@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Net.Client;
+using k8s;
 
 namespace Kubernetes.Tests;
 
@@ -11,16 +12,29 @@ static class ServiceAddress
     public static async Task<string> ResolveAsync(string host)
     {
         var labels = host.Split('.');
-        var spec = (await Kubectl.GetAsync("service", labels[0], "-n", labels[1])).GetProperty("spec");
-        return spec.TryGetProperty("externalName", out var target)
-            ? await ResolveAsync(target.GetString()!)
-            : spec.GetProperty("clusterIP").GetString()!;
+        var service = await Kubectl.ReadAsync(api => api.ReadNamespacedServiceAsync(labels[0], labels[1]));
+        return service.Spec.ExternalName is { } target ? await ResolveAsync(target) : service.Spec.ClusterIP;
     }
 
     /// <summary>Opens an mTLS channel that sends and verifies the URL's host name. All credentials are PEM.</summary>
     public static async Task<GrpcChannel> ConnectAsync(string url, string ca, string certificate, string key)
     {
         var address = await ResolveAsync(new Uri(url).Host);
+        var handler = CreateHandler(ca, certificate, key, _ => Task.FromResult(address));
+        return GrpcChannel.ForAddress(url, new() { HttpHandler = handler, DisposeHttpClient = true });
+    }
+
+    /// <summary>Creates an mTLS handler that resolves the host name for each connection.</summary>
+    public static SocketsHttpHandler Dial(string ca, string certificate, string key) =>
+        CreateHandler(ca, certificate, key, ResolveAsync);
+
+    static SocketsHttpHandler CreateHandler(
+        string ca,
+        string certificate,
+        string key,
+        Func<string, Task<string>> resolve
+    )
+    {
         var client = X509Certificate2.CreateFromPem(certificate, key);
         var trust = new X509ChainPolicy
         {
@@ -28,7 +42,7 @@ static class ServiceAddress
             RevocationMode = X509RevocationMode.NoCheck,
         };
         trust.CustomTrustStore.ImportFromPem(ca);
-        var handler = new SocketsHttpHandler
+        return new SocketsHttpHandler
         {
             UseProxy = false,
             SslOptions =
@@ -38,11 +52,11 @@ static class ServiceAddress
             },
             ConnectCallback = async (context, cancellation) =>
             {
+                var address = await resolve(context.DnsEndPoint.Host);
                 var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
                 await socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellation);
                 return new NetworkStream(socket, ownsSocket: true);
             },
         };
-        return GrpcChannel.ForAddress(url, new() { HttpHandler = handler, DisposeHttpClient = true });
     }
 }
