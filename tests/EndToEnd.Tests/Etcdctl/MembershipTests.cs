@@ -55,13 +55,14 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await RunSuccessfullyAsync(successor, "put", "after", "2");
 
         // A removed member also exits when it is restarted.
+        var restart = leader.Log().Length;
         leader.Start();
         await leader.WaitForExitAsync(TimeSpan.FromSeconds(30));
         // Only the store exits with code 0. etcd exits with an error code, so a supervisor that restarts failed
         // processes would restart it forever.
         if (product == Product.Store)
             Assert.Equal(0, leader.ExitCode);
-        Assert.Contains("removed", leader.LogTail(), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("removed", leader.Log()[restart..], StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>
