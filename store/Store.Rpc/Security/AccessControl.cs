@@ -74,7 +74,11 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         var connection = http.Features.Get<ClientConnection>();
         var token = GrpcHeaders.TokenOf(http.Request.Headers);
         var pinned = connection?.PinnedTenant;
-        if (token is not null)
+        // A login needs a quorum, and so does a token from before a restart. Whoever repairs a quorum loss must still
+        // be able to compare the members.
+        if (!node.HasLeader && requirement?.IsPresented(http) == true)
+            (caller, token) = (new(StoreError.None, new(AuthView.Root, node.View.Auth.Revision)), null);
+        else if (token is not null)
             caller = await tokens.IdentifyAsync(token, http.RequestAborted);
         else if ((usesCertificates || pinned is not null) && CommonNameOf(http) is { Length: > 0 } name)
             caller = new(StoreError.None, new(name, node.View.Auth.Revision));

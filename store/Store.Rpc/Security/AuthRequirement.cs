@@ -38,6 +38,9 @@ public sealed class AuthRequirement(string setupPassword)
             );
     }
 
+    internal bool IsPresented(HttpContext http) =>
+        IsSetupPassword(http.Request.Headers[AuthSetup.PasswordHeader].ToString());
+
     public bool IsSetupPassword(string password) =>
         password.Length > 0 && CryptographicOperations.FixedTimeEquals(Bytes(password), Bytes(setupPassword));
 

@@ -12,6 +12,7 @@ using Store.Node.Loop;
 using Store.Node.Maintenance;
 using Store.Node.Versioning;
 using Store.Protocol;
+using Store.Raft.Recovery;
 using Store.Rpc.Audit;
 using Store.Rpc.Wire;
 using Store.State;
@@ -250,8 +251,14 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
     async Task ReadyAsync(StoreNode node)
     {
         var timeout = Task.Delay(options.ClusterReadyTimeout, stopping);
-        while (!node.Ended.IsCompleted && !(IsKnown() && (timeout.IsCompleted || await HasCaughtUpAsync())))
+        while (!node.Ended.IsCompleted && !await AcceptsClientsAsync())
             await Task.Delay(ReadyPollInterval, stopping);
+
+        // A member that has lost both its log and its state does not find itself in the member list.
+        async Task<bool> AcceptsClientsAsync() =>
+            IsKnown()
+                ? timeout.IsCompleted || await HasCaughtUpAsync()
+                : timeout.IsCompleted && node.Loop.Status.Recovery == RecoveryPhase.WaitingForQuorum;
 
         // The read also covers the writes that the member has missed, and a disk that was reverted to an older copy.
         // It fails at once on a member that is being rebuilt, which then reports that to its clients.

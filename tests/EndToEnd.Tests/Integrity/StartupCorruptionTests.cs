@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -105,21 +106,30 @@ public sealed class StartupCorruptionTests
     }
 
     /// <summary>The operator must not count this member toward a quorum.</summary>
-    [Fact]
-    public async Task A_member_that_cannot_recover_its_WAL_reports_it_in_its_status()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_that_cannot_recover_its_WAL_reports_it_in_its_status(bool losesState)
     {
         string[] flags = [.. FastElectionFlags, "--experimental-wait-cluster-ready-timeout=100ms"];
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, flags);
         var (lost, victim, intact) = (cluster[0], cluster[1], cluster[2]);
         await victim.StopAsync();
         lost.Kill();
-        Directory.Delete(Path.Combine(MemberDirectory(victim), "wal"), recursive: true);
+        if (losesState)
+            DeleteAllExceptPeersFile(MemberDirectory(victim));
+        else
+            Directory.Delete(Path.Combine(MemberDirectory(victim), "wal"), recursive: true);
         var logged = victim.Log().Length;
         victim.Start();
         await victim.WaitForLogAsync("ready to serve client requests", logged);
         using var channel = victim.NewChannel();
         var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new(), cancellationToken: Token);
         Assert.True(status.IsRecovering);
+        var read = new RangeRequest { Key = ByteString.CopyFromUtf8("key"), Serializable = true };
+        await Assert.ThrowsAsync<RpcException>(async () =>
+            await new KV.KVClient(channel).RangeAsync(read, cancellationToken: Token)
+        );
         Assert.False((await intact.StatusAsync(Token)).IsRecovering);
     }
 

@@ -107,6 +107,26 @@ public sealed class RequiredAuthTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Without_a_quorum_the_setup_header_reads_the_status_of_a_restarted_member()
+    {
+        await AddUserAsync("root", "root");
+        await Users.AuthEnableAsync(new(), Setup, cancellationToken: Token);
+        var root = await AuthenticateAsync("root");
+        var absent = new MemberAddRequest { PeerURLs = { $"http://127.0.0.1:{Ports.Allocate()}" } };
+        await new Cluster.ClusterClient(channel).MemberAddAsync(absent, root, cancellationToken: Token);
+        store.Kill();
+        var logged = store.Log().Length;
+        store.Start();
+        await store.WaitForLogAsync("ready to serve client requests", logged);
+        using var reconnected = GrpcChannel.ForAddress(store.ClientUrl);
+        async Task<StatusResponse> StatusAsync(Metadata caller) =>
+            await new Maintenance.MaintenanceClient(reconnected).StatusAsync(new(), caller, cancellationToken: Token);
+
+        Assert.Equal(0UL, (await StatusAsync([.. root, .. Setup])).Leader);
+        await Assert.ThrowsAsync<RpcException>(() => StatusAsync(new() { { AuthSetup.PasswordHeader, "guess" } }));
+    }
+
+    [Fact]
     public async Task A_conditional_enable_fails_if_users_have_changed_in_the_meantime()
     {
         await AddUserAsync("root", "root");
