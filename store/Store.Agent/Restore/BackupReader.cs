@@ -57,29 +57,53 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
         try
         {
             await using var file = PrivateFile.Create(path, bufferSize: 0);
-            // Download the next part while the current part is written.
-            var download = content.PartCount == 0 ? null : GetAsync(manifest, content.FirstPart, cancellationToken);
-            for (var number = 0; number < content.PartCount; number++)
-            {
-                var part = content.FirstPart + number;
-                var stored = await download!;
-                download = number + 1 < content.PartCount ? GetAsync(manifest, part + 1, cancellationToken) : null;
-                var from = file.Position;
-                foreach (var piece in PartCodec.Decode(stored, dataKey, content.Id, number))
-                {
-                    await file.WriteAsync(piece, cancellationToken);
-                    await throttle.WaitAsync(piece.Length, cancellationToken);
-                }
-                if (file.Position - from != manifest.Parts[part].PlainBytes)
-                    throw Damaged(
-                        BackupName.ForPart(manifest.DirectoryPath, manifest.Id, part),
-                        "its content has an unexpected length"
-                    );
-            }
+            await CopyAsync(manifest, content, dataKey, file, throttle, cancellationToken);
         }
         catch (IOException e)
         {
             throw new BackupException(BackupFailure.Full, $"{path}: cannot unpack the backup: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Downloads and decodes everything that a plan needs, without writing it anywhere.</summary>
+    /// <inheritdoc cref="ReadAsync(Manifest, BackupContent, string, CancellationToken)" path="/exception"/>
+    public async Task CheckAsync(RecoveryPlan plan, CancellationToken cancellationToken)
+    {
+        foreach (var (manifest, content) in UnpackedBackups.RequiredContents(plan))
+        {
+            var dataKey = key?.DataKeysOf(manifest, content).GetKey(manifest, content);
+            await CopyAsync(manifest, content, dataKey, Stream.Null, TokenBucket.Unlimited, cancellationToken);
+        }
+    }
+
+    async Task CopyAsync(
+        Manifest manifest,
+        BackupContent content,
+        DataKey? dataKey,
+        Stream destination,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    )
+    {
+        // Download the next part while the current part is written.
+        var download = content.PartCount == 0 ? null : GetAsync(manifest, content.FirstPart, cancellationToken);
+        for (var number = 0; number < content.PartCount; number++)
+        {
+            var part = content.FirstPart + number;
+            var stored = await download!;
+            download = number + 1 < content.PartCount ? GetAsync(manifest, part + 1, cancellationToken) : null;
+            var length = 0L;
+            foreach (var piece in PartCodec.Decode(stored, dataKey, content.Id, number))
+            {
+                await destination.WriteAsync(piece, cancellationToken);
+                await throttle.WaitAsync(piece.Length, cancellationToken);
+                length += piece.Length;
+            }
+            if (length != manifest.Parts[part].PlainBytes)
+                throw Damaged(
+                    BackupName.ForPart(manifest.DirectoryPath, manifest.Id, part),
+                    "its content has an unexpected length"
+                );
         }
     }
 

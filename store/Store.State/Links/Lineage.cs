@@ -35,7 +35,8 @@ public static class Lineage
             return null;
         var lost =
             shared.Revision < position.Revision
-                ? $"history after revision {shared.Revision}; save it with 'store standby lost-writes'"
+                ? $"history after revision {shared.Revision}; save it with 'store standby lost-writes', and repeat"
+                    + " the writes that you need at that site"
                 : "last changes to users, roles or tenants; repeat them at that site";
         var site = primary[^1].Site;
         var problem = AreRelated(own, primary)

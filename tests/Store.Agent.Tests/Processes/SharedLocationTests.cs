@@ -91,6 +91,30 @@ public sealed class SharedLocationTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task A_dry_run_reads_the_backups_and_writes_nothing()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        Assert.NotEqual(0, (await RestoreAsync("new", "--dry-run")).ExitCode);
+        await using var member = StartMember("one");
+        await using (var agent = StartAgent(member))
+        {
+            await PutAsync(member, "precious", cancellationToken);
+            await WaitForBackupAsync(agent, 2, cancellationToken);
+        }
+
+        Assert.StartsWith(
+            "revision 2 ",
+            (await RestoreAsync("new", "--dry-run")).Succeeded().Output,
+            StringComparison.Ordinal
+        );
+        Assert.False(Directory.Exists(Path.Combine(directory.FullName, "new")));
+        Assert.NotEqual(0, (await RestoreAsync("new", "--dry-run", "--at=3")).ExitCode);
+        foreach (var part in Directory.GetFiles(Location, "00000", SearchOption.AllDirectories))
+            await File.WriteAllTextAsync(part, "damaged", cancellationToken);
+        Assert.Contains("is damaged", (await RestoreAsync("new", "--dry-run")).Error, StringComparison.Ordinal);
+    }
+
     public void Dispose() => directory.Delete(recursive: true);
 
     /// <summary>Starts a member with the default name, advertised peer URL and cluster token.</summary>

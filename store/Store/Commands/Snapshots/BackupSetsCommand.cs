@@ -18,7 +18,7 @@ static class BackupSetsCommand
     const string Description = """
         List the backup sets at a location and their recovery windows, latest first.
 
-        No member has to run. KEYS lists the keys that a set needs, by their position in the key file.
+        No member has to run. ENCRYPTION KEYS lists the keys that a set needs, by their position in the key file.
         """;
 
     static readonly Option<string> Location = Vocabulary.Location("Location of the agent's backups (required)."),
@@ -53,7 +53,7 @@ static class BackupSetsCommand
             TextTable.Write(
                 Console.Out,
                 [
-                    ["BACKUP SET", "CLUSTER", "LATEST REVISION", "KEYS", "FROM", "UNTIL"],
+                    ["BACKUP SET", "CLUSTER", "LATEST REVISION", "ENCRYPTION KEYS", "FROM", "UNTIL"],
                     .. sets.SelectMany(set => Rows(set, key)),
                 ]
             );

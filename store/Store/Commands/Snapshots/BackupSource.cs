@@ -47,6 +47,11 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
                 + " --location."
         );
 
+    static readonly Option<bool> DryRun = Switch(
+        "--dry-run",
+        "Download and decrypt the backups for the recovery point without writing anything. Requires --location."
+    );
+
     public static readonly IReadOnlyList<Option> Options =
     [
         Location,
@@ -55,6 +60,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         ClusterName,
         Existing,
         EncryptionKey,
+        DryRun,
     ];
 
     /// <summary>Returns the backup source that the options specify, or <c>null</c> if --location is not set.</summary>
@@ -81,6 +87,18 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     /// <summary>Whether the command only checks for existing backups, and never changes the data directory.</summary>
     public bool IsCheckOnly => parsed.GetValue(Existing) == "fail";
 
+    public bool IsDryRun => parsed.GetValue(DryRun);
+
+    /// <summary>Selects and reads the backups for the recovery target, and returns the result as text.</summary>
+    public async Task<string> CheckAsync()
+    {
+        var key = ReadKey();
+        using var opened = location.Open();
+        var plan = Plan(await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None));
+        await new BackupReader(opened, key).CheckAsync(plan, CancellationToken.None);
+        return $"revision {plan.Until} of backup set {plan.Chain[0].Incarnation} can be restored";
+    }
+
     /// <summary>Returns whether --existing-backups lets the member start empty.</summary>
     /// <exception cref="BackupException">The location cannot be listed, or must not have backups.</exception>
     public async Task<bool> AllowsEmptyStartAsync()
@@ -102,18 +120,23 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         Func<Func<string, IEnumerable<BackendPair>>, RestoreOptions, RestoredState> createDirectory
     )
     {
-        var key = parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
+        var key = ReadKey();
         using var opened = location.Open();
         var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
-        var plan = parsed.GetValue(ClusterName) is { } name
-            ? RecoveryPlanner.FindByName(content, name, target)
-            : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+        var plan = Plan(content);
         using var scratch = new RestoreScratch(parsed, dataDirectory);
         RestoreSpace.Require(dataDirectory, scratch.DirectoryPath, plan.Chain.Sum(backup => backup.PlainBytes));
         using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.DirectoryPath));
         var backend = unpacked.Backend;
         return (createDirectory(backend.Read, options with { FormerLeases = backend.FormerLeases }), plan);
     }
+
+    BackupKey? ReadKey() => parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
+
+    RecoveryPlan Plan(CatalogContent content) =>
+        parsed.GetValue(ClusterName) is { } name
+            ? RecoveryPlanner.FindByName(content, name, target)
+            : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
 
     /// <summary>
     /// Unpacks the backups, which detects corruption before any data is restored. If a backup is corrupt, the error

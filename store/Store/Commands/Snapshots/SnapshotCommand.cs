@@ -92,6 +92,8 @@ static class SnapshotCommand
         var member = Member.Read(parsed);
         var (clusterId, self, members) = InitialMembership.FromOptions(member);
         var backups = BackupSource.FromOptions(parsed);
+        if (backups is { IsDryRun: true })
+            return await backups.CheckAsync();
         bool HasData() =>
             backups is { IsCheckOnly: true }
                 ? Directory.Exists(Path.Combine(member.DataDirectory, "member"))
