@@ -113,7 +113,12 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         if (hosts.Connect(cluster, cancellation) is not { } client)
             return cached.IsPrimary
                 ? Unavailable(view)
-                : Unavailable(view, "it is not the primary; promote it, or set spec.clusterRef to the primary");
+                : Unavailable(
+                    view,
+                    "it is not the primary. This StoreTenant becomes ready when the cluster is promoted; if"
+                        + " clients need it now and the primary is in this Kubernetes cluster, set"
+                        + " spec.clusterRef to the primary"
+                );
         var (stored, error) = await client.GetAsync(tenant.StoreName);
         return error is null ? view with { Stored = stored } : Unavailable(view);
     }

@@ -115,10 +115,12 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         V1Secret? ca = null;
         if (TenantUsers.MayBeReplicated(cluster))
         {
-            // Without this Secret, only other sites have had a StoreTenant for the tenant.
             var name = new ObjectKey(cluster.Namespace(), TenantNames.CASecretIn(cluster.Name(), tenant.Name));
             ca = (await api.GetAsync<V1Secret>(name, cancellation)).Value;
-            if (ca is null)
+            if (ca is null && hosts.Connect(cluster, cancellation) is { } client)
+                tenant = (await client.GetAsync(tenant.Name)).Tenant ?? tenant;
+            // Without a list, only other sites have had a StoreTenant for the tenant.
+            if (TenantUsers.Listed(tenant, cluster, ca) is [])
                 return [];
         }
 
@@ -129,7 +131,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         {
             null => [],
             // After a promotion, the StoreTenant may still refer to the previous primary.
-            { Metadata.DeletionTimestamp: null } when ca is not null => TenantUsers.Obsolete(
+            { Metadata.DeletionTimestamp: null } when TenantUsers.MayBeReplicated(cluster) => TenantUsers.Obsolete(
                 tenant,
                 TenantNames.User(live),
                 cluster,

@@ -53,12 +53,11 @@ static class TenantCA
     static CertificateAuthority? FindNewerInStore(TenantView view)
     {
         var own = CertificateAuthority.Read(view.CASecret);
-        var issuer = view.Stored!.Tls.Issuer;
-        if (view.CASecret is not null && (own is null || TenantIssuer.Write(own) == issuer))
+        if (view.CASecret is not null && (own is null || TenantIssuer.Write(view, own) == view.Stored!.Tls.Issuer))
             return null;
         static DateTime CreatedAt(CertificateAuthority ca) => (ca.Next ?? ca.Current).NotBefore;
         return
-            TenantIssuer.Read(issuer) is { } stored
+            TenantIssuer.Read(view.Stored!) is { } stored
             && CreatedAt(stored) <= view.ObservedAt
             && (own is null || CreatedAt(stored) > CreatedAt(own))
             ? stored
@@ -105,7 +104,7 @@ static class TenantCA
             Annotations = new Dictionary<string, string>
             {
                 [TenantNames.CAAnnotation] = view.Tenant.StoreName,
-                [TenantUsers.Annotation] = TenantUsers.List(view.User, view.CASecret),
+                [TenantUsers.Annotation] = TenantUsers.List(view),
             },
             OwnerReferences = [.. TenantObjects.OtherOwners(view.CASecret)],
         };

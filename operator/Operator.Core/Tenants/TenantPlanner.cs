@@ -124,7 +124,7 @@ public static class TenantPlanner
         var server = CertificateSecret.Leaf(view.CASecret)!;
         var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle)
         {
-            Issuer = TenantIssuer.Write(ca),
+            Issuer = TenantIssuer.Write(view, ca),
         };
         if (stored.Limits != limits || stored.Tls != tls)
             return new TenantStep.Save(limits, tls, server.KeyPem!);

@@ -7,7 +7,8 @@ namespace Operator.Core.Tenants;
 /// <remarks>
 /// Each site can have its own StoreTenant for a replicated tenant, and its clients must keep working when another site
 /// is promoted. A site therefore lists the users that it has created on the Secret of the tenant's CA, and keeps the
-/// others. Recreating a StoreTenant revokes all users, because it is the remedy for leaked credentials.
+/// others. The tenant has a copy of the list, in case the Secret is lost. Recreating a StoreTenant revokes all
+/// users, because it is the remedy for leaked credentials.
 /// </remarks>
 public static class TenantUsers
 {
@@ -26,14 +27,20 @@ public static class TenantUsers
     public static IEnumerable<string> Obsolete(TenantRecord stored, string current, StoreCluster cluster, V1Secret? ca)
     {
         var others = stored.ManagedUsers.Except([current]);
-        var listed = Listed(ca);
+        var listed = Listed(stored, cluster, ca);
         var isRecreated = listed is [.., var last] && last != current;
         return MayBeReplicated(cluster) && !isRecreated ? others.Intersect(listed) : others;
     }
 
     /// <summary>Returns the value of <see cref="Annotation"/>, which ends with the current user.</summary>
-    internal static string List(string current, V1Secret? ca) =>
-        string.Join(',', Listed(ca).Except([current]).Append(current).TakeLast(MaxListed));
+    internal static string List(TenantView view)
+    {
+        var listed = Listed(view.Stored!, view.Cluster!, view.CASecret);
+        return string.Join(',', listed.Except([view.User]).Append(view.User).TakeLast(MaxListed));
+    }
 
-    static string[] Listed(V1Secret? ca) => ca?.GetAnnotation(Annotation)?.Split(',') ?? [];
+    /// <summary>Returns the users that StoreTenants of the cluster's site have created, oldest first.</summary>
+    /// <param name="stored">The tenant, including its TLS endpoint.</param>
+    public static string[] Listed(TenantRecord stored, StoreCluster cluster, V1Secret? ca) =>
+        (ca?.GetAnnotation(Annotation) ?? TenantIssuer.ReadUsers(stored, cluster))?.Split(',') ?? [];
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Operator.Core.Tenants;
 using Store.Protocol.Replication;
 using Xunit;
@@ -20,15 +21,20 @@ public sealed class StandbyTenantTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_promoted_cluster_revokes_only_the_users_of_its_own_deleted_StoreTenants(bool isOwn)
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void A_promoted_cluster_revokes_only_the_users_of_its_own_deleted_StoreTenants(bool isOwn, bool hasCASecret)
     {
         using var world = new TenantWorld(TenantWorld.Allowing);
         world.Apply(TenantWorld.Spec);
         world.RunUntilReady();
         world.Users.Moves.Epoch = 1;
-        if (!isOwn)
+        if (!isOwn && world.Users.Tenants.All.Values.Single().Endpoint is var endpoint)
+            endpoint.Issuer = ByteString.CopyFromUtf8(
+                endpoint.Issuer.ToStringUtf8().Replace("\"users.", "\"users.other-site", StringComparison.Ordinal)
+            );
+        if (!hasCASecret)
             world.Simulation.Delete("secrets", Simulation.Namespace, world.CASecret!.Metadata.Name);
         world.Delete("storetenants", TenantWorld.Name);
         world.Resync();
