@@ -8,15 +8,16 @@ groups:
     rules:
       - alert: StoreClusterUnavailable
         # A cluster that is Ready but not Available was stopped on purpose, for example with spec.suspend. A cluster
-        # without an ID is still bootstrapping. StoreReplicationCopySlow covers a standby that is copying its source.
-        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""} unless on (namespace, cluster) storecluster_replication_copying{tenant=""} == 1
+        # without an ID is still bootstrapping. StoreReplicationCopySlow covers a standby that is copying its source,
+        # and StoreClusterNotReady covers a new site that is waiting for the others.
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""} unless on (namespace, cluster) storecluster_replication_copying{tenant=""} == 1 unless on (namespace, cluster) (storecluster_replication_role{role="waiting"} == 1 and on (job, instance) storecluster_replication_epoch == 0)
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is not serving linearizable reads.
           description: >-
-            The cluster has lost quorum, or the operator cannot reach its members. Run "kubectl -n
+            The cluster has lost quorum or is fenced, or the operator cannot reach its members. Run "kubectl -n
             {{ $labels.namespace }} describe storecluster {{ $labels.cluster }}" to find the cause.
           runbook_url: operator/docs/runbooks.md#storeclusterunavailable
       - alert: StoreClusterNotReady
@@ -193,7 +194,7 @@ groups:
         annotations:
           summary: Member {{ $labels.pod }} of {{ $labels.job }} has no leader.
           description: >-
-            Writes fail without a leader. Restart any members that are down. If only this member is affected, check that
+            Writes fail without a leader. Recover any members that are down. If only this member is affected, check that
             it can reach its peers on port 2380.
           runbook_url: operator/docs/runbooks.md#storenoleader
       - alert: StoreFrequentLeaderChanges
@@ -206,7 +207,7 @@ groups:
           description: Frequent leader elections are usually caused by slow disks or a slow network.
           runbook_url: operator/docs/runbooks.md#storefrequentleaderchanges
       - alert: StoreProposalsFailing
-        expr: sum by (job) (rate(etcd_server_proposals_failed_total{job=~"etcd/.*"}[15m])) > 0.01
+        expr: sum by (job) (rate(etcd_server_proposals_failed_total{job=~"etcd/.*"}[5m])) > 0.01
         for: 15m
         labels:
           severity: warning
@@ -393,8 +394,9 @@ groups:
             once it is 75% full. Increase the cluster's quota, or reduce the tenants' quotas.
           runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
       - alert: StoreUndoWindowShort
-        # Without tenants, the alert has no tenant label. The delay lets the window recover after a defragmentation.
-        expr: (max by (job, tenant) (storecluster_tenant_history_window_seconds{job=~"etcd/.*"}) or max by (job) (storecluster_history_window_seconds{job=~"etcd/.*"})) < on (job) group_left () min by (job) (storecluster_history_retention_seconds{job=~"etcd/.*"}) / 2
+        # Without tenants, the alert has no tenant label. A window that grows with time is recovering from a restore
+        # or a copy, which can take as long as the retention period.
+        expr: (max by (job, tenant) (storecluster_tenant_history_window_seconds{job=~"etcd/.*"}) or max by (job) (storecluster_history_window_seconds{job=~"etcd/.*"})) < on (job) group_left () min by (job) (storecluster_history_retention_seconds{job=~"etcd/.*"}) / 2 unless (max by (job, tenant) (deriv(storecluster_tenant_history_window_seconds{job=~"etcd/.*"}[10m])) or max by (job) (deriv(storecluster_history_window_seconds{job=~"etcd/.*"}[10m]))) > 0.9
         for: 1h
         labels:
           severity: warning
@@ -526,9 +528,12 @@ groups:
           description: The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
           runbook_url: operator/docs/runbooks.md#storebackupmissing
       - alert: StoreBackupFailing
+        # An agent whose member is down fails with the reason Member, which matters only if no other agent takes over.
         expr: >-
           sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
           and sum by (namespace, cluster, reason) (increase(store_backup_failures_total[5m])) > 0
+          unless on (namespace, cluster, reason) (store_backup_failures_total{reason="Member"}
+          and on (namespace, cluster) store_backup_recoverable_age_seconds < 120)
         for: 10m
         labels:
           severity: warning

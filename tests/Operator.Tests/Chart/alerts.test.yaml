@@ -33,8 +33,8 @@ tests:
             exp_annotations:
               summary: StoreCluster shop/orders is not serving linearizable reads.
               description: >-
-                The cluster has lost quorum, or the operator cannot reach its members. Run "kubectl -n shop describe
-                storecluster orders" to find the cause.
+                The cluster has lost quorum or is fenced, or the operator cannot reach its members. Run "kubectl -n shop
+                describe storecluster orders" to find the cause.
               runbook_url: operator/docs/runbooks.md#storeclusterunavailable
   - name: a degraded cluster alerts unless it is also not ready
     interval: 1m
@@ -353,7 +353,7 @@ tests:
             exp_annotations:
               summary: Member orders-1-0 of etcd/shop/orders has no leader.
               description: >-
-                Writes fail without a leader. Restart any members that are down. If only this member is affected, check
+                Writes fail without a leader. Recover any members that are down. If only this member is affected, check
                 that it can reach its peers on port 2380.
               runbook_url: operator/docs/runbooks.md#storenoleader
       - alertname: StoreMemberDown
@@ -757,6 +757,30 @@ tests:
                 The tenants' quotas add up to more than the cluster's quota, so the largest tenants cannot create keys
                 once it is 75% full. Increase the cluster's quota, or reduce the tenants' quotas.
               runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
+  - name: a restore, a short outage and a new site that waits for the others do not alert
+    interval: 1m
+    input_series:
+      - series: storecluster_history_retention_seconds{job="etcd/s",pod="a"}
+        values: 86400x70
+      - series: storecluster_history_window_seconds{job="etcd/s",pod="a"}
+        values: 0+60x70
+      - series: etcd_server_proposals_failed_total{job="etcd/s",pod="a"}
+        values: 0+100x4 400x30
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="west",type="Available",status="True"}
+        values: 0x10
+      - series: store_backup_failures_total{namespace="shop",cluster="orders",pod="a",reason="Member"}
+        values: 0+2x20
+      - series: store_backup_recoverable_age_seconds{namespace="shop",cluster="orders",pod="b"}
+        values: 10x20
+      - series: storecluster_replication_role{namespace="shop",cluster="west",role="waiting"}
+        values: 1x10
+      - series: storecluster_replication_epoch{namespace="shop",cluster="west"}
+        values: 0x10
+    alert_rule_test:
+      - { alertname: StoreUndoWindowShort, eval_time: 65m, exp_alerts: [] }
+      - { alertname: StoreBackupFailing, eval_time: 19m, exp_alerts: [] }
+      - { alertname: StoreProposalsFailing, eval_time: 17m, exp_alerts: [] }
+      - { alertname: StoreClusterUnavailable, eval_time: 5m, exp_alerts: [] }
   - name: an undo window that stays short alerts, and one that recovers after a defragmentation does not
     interval: 1m
     input_series:
