@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: fd7e9aeb28b8e8af
+    storecluster.io/schema-hash: "0330e2e1ae57dea0"
 spec:
   group: storecluster.io
   names:
@@ -5747,6 +5747,10 @@ spec:
                         type: integer
                         format: int64
                         description: The latest revision in the member's store.
+                      unappliedEntries:
+                        type: integer
+                        format: int64
+                        description: The number of later entries in the member's log. A repair applies them, which can raise the revision.
                       lastWriteTime:
                         type: string
                         format: date-time

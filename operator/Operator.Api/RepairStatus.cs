@@ -48,6 +48,9 @@ public sealed record SurvivorStatus
     [Doc("The latest revision in the member's store.")]
     public long Revision { get; init; }
 
+    [Doc("The number of later entries in the member's log. A repair applies them, which can raise the revision.")]
+    public long? UnappliedEntries { get; init; }
+
     [JsonPropertyName("lastWriteTime")]
     [Doc("Time of the last write to the member's WAL. Later writes are not on its disk.")]
     public DateTime? LastWrite { get; init; }

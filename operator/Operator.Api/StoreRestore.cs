@@ -55,6 +55,8 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
             + " oldSelf.tenantRef)"
             + " && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) ||"
             + " self.safetyBackup == oldSelf.safetyBackup)"
+            + " && has(self.skipSourceCheck) == has(oldSelf.skipSourceCheck) && (!has(self.skipSourceCheck) ||"
+            + " self.skipSourceCheck == oldSelf.skipSourceCheck)"
             + " && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef =="
             + " oldSelf.backupRef)"
             + " && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)"
@@ -189,6 +191,13 @@ public sealed record StoreRestoreSpec
     [Default(Required)]
     [OneOf(Required, IfPossible, None)]
     public string SafetyBackup { get; init; } = Required;
+
+    [Doc(
+        "Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for"
+            + " example because of a ResourceQuota. If the backups are unusable, the cluster is then down until you"
+            + " restore other backups or abandon the restore."
+    )]
+    public bool? SkipSourceCheck { get; init; }
 
     [Doc(
         "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@incarnation=N or"

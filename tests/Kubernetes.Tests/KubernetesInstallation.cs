@@ -1,3 +1,4 @@
+using k8s;
 using k8s.Models;
 using Xunit;
 
@@ -49,6 +50,36 @@ public sealed class KubernetesDemo : IAsyncLifetime
             nsenter -t "$(node_pid {pod.Spec.NodeName})" -m -n -p -- ctr -n k8s.io tasks kill -s SIGKILL {container}
             """;
         (await Cluster.ShellAsync(script, TimeSpan.FromMinutes(1))).Succeeded();
+    }
+
+    /// <summary>Waits until the kubelet has written the content to a file in one of the pod's volumes.</summary>
+    internal static async Task UntilMountedAsync(string @namespace, string name, string file, string content)
+    {
+        var pod = await Kubectl.ReadAsync(api => api.ReadNamespacedPodAsync(name, @namespace));
+        var script = $"""
+            . {LocalKubernetes.Scripts}/lib.sh
+            nsenter -t "$(node_pid {pod.Spec.NodeName})" -m -- \
+              sh -c 'cat /var/lib/kubelet/pods/{pod.Uid()}/volumes/*/*/{file}'
+            """;
+        await Wait.ForAsync(
+            async () => (await Cluster.ShellAsync(script, TimeSpan.FromMinutes(1))).Output,
+            mounted => mounted == content,
+            TimeSpan.FromMinutes(3)
+        );
+    }
+
+    /// <summary>Runs an action while all nodes are cordoned, so that deleted pods stay down.</summary>
+    internal static async Task WithoutSchedulingAsync(Func<Task> action)
+    {
+        await Kubectl.RunAsync(["cordon", .. Nodes]);
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            await Kubectl.RunAsync(["uncordon", .. Nodes]);
+        }
     }
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();

@@ -85,8 +85,8 @@ runs without them if watchNamespaces is set.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [patch, delete]
-# Used only for dry runs. The operator checks that a replacement pod would be admitted before a rolling update deletes
-# the old pod, and that an additional PVC can be created before a restore stops the members.
+# Before a rolling update deletes a pod, a dry run checks that its replacement would be admitted. Before a restore stops
+# the members, a pod reads the backups, and a dry run checks that an additional PVC can be created.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [create]

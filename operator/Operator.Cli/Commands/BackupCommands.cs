@@ -31,6 +31,7 @@ static class BackupCommands
                 { IsFinished: true } taken => new(
                     Done: true,
                     $"Backed up revision {taken.Revision} to {taken.Location}"
+                        + (request.Spec.Verify == true ? ". Restore verification passed" : "")
                 ),
                 var running => new(Done: false, running?.Message, running?.Conditions),
             }
@@ -44,13 +45,20 @@ static class BackupCommands
             .Where(backup => backup.Spec.Cluster == cluster.Name())
             .OrderBy(backup => backup.CreationTimestamp());
         var restores = (await run.Kubectl.ListAsync<StoreRestore>()).Where(restore =>
-            restore.Spec.Cluster == cluster.Name() && restore.Status?.ClusterId is not null
+            // A repair continues the same backups, and a restore that has not started has replaced nothing.
+            restore.Spec.Cluster == cluster.Name()
+            && restore.Spec.Member is null
+            && restore.Status?.ClusterId is not null
+            && restore.Status.IncarnationAfter <= cluster.Status?.Incarnation
         );
         if (run.PrintsJson)
             PrintJson(cluster, backups, restores);
         else
             Print(cluster, backups, restores);
     }
+
+    static string? FormerBackupSet(StoreRestore restore) =>
+        restore.Status!.SafetyBackup?.BackupSetId ?? restore.Status.ClusterId;
 
     static void PrintJson(StoreCluster cluster, IEnumerable<StoreBackup> backups, IEnumerable<StoreRestore> restores) =>
         Terminal.PrintJson(
@@ -61,7 +69,7 @@ static class BackupCommands
                 formerBackupSets = restores.Select(restore => new
                 {
                     storeRestore = restore.Name(),
-                    id = restore.Status!.ClusterId,
+                    id = FormerBackupSet(restore),
                 }),
                 storeBackups = backups.Select(backup => new { name = backup.Name(), status = backup.Status }),
             }
@@ -79,7 +87,8 @@ static class BackupCommands
                 { RecoverableFrom: null } =>
                     $"{window.Location}: you can restore revision {window.RecoverableRevision}",
                 _ => $"{window.Location}: you can restore to any point in time from"
-                    + $" {Period(window.RecoverableFrom, window.RecoverableUntil)} or later",
+                    + $" {Period(window.RecoverableFrom, window.RecoverableUntil)} or later."
+                    + " The backup-sets command shows the exact end",
             }
         );
         foreach (var older in window?.OlderRecoveryPoints ?? [])
@@ -89,7 +98,7 @@ static class BackupCommands
         foreach (var restore in restores)
             Terminal.Print(
                 $"To restore data from before StoreRestore {restore.Name()}, use --backup-set"
-                    + $" {restore.Status!.ClusterId}"
+                    + $" {FormerBackupSet(restore)}"
             );
         Terminal.PrintTable(
             ["STOREBACKUP", "PHASE", "TIME", "REVISION", "MESSAGE"],

@@ -56,6 +56,12 @@ static class EtcdctlCommand
     static async Task<ProcessStartInfo> PrepareAsync(Invocation run, StoreCluster cluster)
     {
         var arguments = run.Parsed.GetValue(Arguments) ?? [];
+        // .NET replaces the bytes of an argument that are not UTF-8, so etcdctl would use another key.
+        if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
+            throw new PluginException(
+                "an argument is not valid UTF-8; pass binary keys to 'etcdctl txn' on its standard input, or use a"
+                    + " tenant's own credentials instead of its prefix"
+            );
         var start = new ProcessStartInfo("etcdctl", arguments);
         foreach (var setting in RemovedVariables)
             start.Environment.Remove($"ETCDCTL_{setting}");

@@ -47,7 +47,12 @@ static class RestoreCommand
         DefaultValueFactory = _ => StoreRestoreSpec.Required,
     };
 
-    public static readonly Option[] ClusterFlags = [At, Backup, BackupSetId, FromMember, SafetyBackup];
+    static readonly Option<bool> SkipSourceCheck = new("--skip-source-check")
+    {
+        Description = "Stop the members without first reading the backups in a separate pod",
+    };
+
+    public static readonly Option[] ClusterFlags = [At, Backup, BackupSetId, FromMember, SafetyBackup, SkipSourceCheck];
 
     public static readonly Argument<string> Tenant = new("TENANT") { Description = "Name of the StoreTenant" };
 
@@ -131,6 +136,7 @@ static class RestoreCommand
                 BackupSetId = parsed.GetValue(BackupSetId),
                 Member = parsed.GetValue(FromMember),
                 SafetyBackup = parsed.GetRequiredValue(SafetyBackup),
+                SkipSourceCheck = parsed.GetValue(SkipSourceCheck) ? true : null,
             },
         };
 }

@@ -63,7 +63,7 @@ static class StatusCommand
                 $"Replication: {replication.Role} in epoch {epoch}"
                     + (replication.LagSeconds is { } lag ? $", {lag} s behind at revision {replication.Revision}" : "")
             );
-        if (status.Tenants is { } tenants)
+        if (status.Tenants is { } tenants && status.Replication is null or { Role: StandbyStatus.Primary })
             Terminal.Print(
                 $"Tenants: {tenants.Count}, with quotas of {tenants.CommittedBytes >> 20} MiB in total; the cluster's"
                     + $" quota is {tenants.ClusterQuotaBytes >> 20} MiB"

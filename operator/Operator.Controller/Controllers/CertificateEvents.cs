@@ -25,6 +25,15 @@ static class CertificateEvents
                     $"the {rotate.Side.ToName()} CA is being rotated: {rotate.Rotation.Reason}"
                 );
                 break;
+            case CreateCA { Existing: null } created when cluster.Status?.BootstrappedAt is not null:
+                events.Warning(
+                    cluster,
+                    "CAReplaced",
+                    $"no Secret contained the {created.Side.ToName()} CA, so a new one was created."
+                        + " Connections fail until the members have loaded their new certificates"
+                        + (created.Side == TlsSide.Client ? "; restart the clients with the new client Secret" : "")
+                );
+                break;
             case FinishRotation rotated:
                 events.Normal(cluster, "CARotated", $"the {rotated.Side.ToName()} CA was rotated");
                 break;

@@ -88,6 +88,7 @@ sealed class StoreRestoreController(
         )
         {
             RequestError = requestErrors.GetValueOrDefault(own)?.Message,
+            SourceCheck = caches.SourceCheckOf(entity),
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, context, now);

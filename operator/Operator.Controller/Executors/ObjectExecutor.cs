@@ -25,6 +25,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: V1NetworkPolicy policy } => children.WriteAsync(policy),
             Step.Apply { Object: PodMonitor monitor } => children.WriteAsync(monitor),
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
+            Step.Apply { Object: V1Pod pod } => CreateAsync(pod),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
             SetSwitchOver signal => writer.PatchAsync<V1Pod>(
                 signal.Pod,
@@ -47,6 +48,8 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Delete { Child: PodMonitor monitor } => DeleteAsync(monitor),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
+
+    async Task<ReconcileError?> CreateAsync(V1Pod pod) => ObjectWriter.IgnoreOutdated(await writer.CreateAsync(pod));
 
     async Task<ReconcileError?> ApplyAsync(V1StatefulSet set) =>
         await CheckClaimsAsync(set) ?? await children.WriteAsync(set);

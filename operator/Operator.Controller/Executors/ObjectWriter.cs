@@ -24,7 +24,9 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
     public async Task<ApiResult<T>> RefreshAsync<T>(string name)
         where T : class, IKubernetesObject<V1ObjectMeta> => caches.Update(await GetAsync<T>(name));
 
-    public async Task<ApiError?> CreateAsync(V1Secret secret) => (await api.CreateAsync(secret, cancellation)).Error;
+    public async Task<ApiError?> CreateAsync<T>(T item)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        caches.Update(await api.CreateAsync(item, cancellation)).Error;
 
     public async Task<ApiResult<T>> ApplyAsync<T>(T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta> => caches.Update(await api.ApplyAsync(rendered, cancellation));

@@ -5,6 +5,7 @@ using Operator.Api;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.Queues;
 using Operator.Core.Model;
+using Operator.Core.Restore;
 using Operator.Core.Workload;
 
 namespace Operator.Controller.Informers;
@@ -128,6 +129,9 @@ sealed class Caches
 
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
+
+    public V1Pod? SourceCheckOf(StoreRestore restore) =>
+        Pods.Get(new(restore.Namespace(), SourceCheck.PodName(restore)));
 
     public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) => Tenants.All.Where(cluster.IsClusterOf);
 

@@ -87,6 +87,7 @@ sealed class Observer(
                     new RestoreObservation
                     {
                         Approved = approved,
+                        SourceCheck = approved is null ? null : caches.SourceCheckOf(approved),
                         VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
                     }
                 )

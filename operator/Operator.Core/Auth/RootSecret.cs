@@ -23,7 +23,7 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
         if (secret is null)
             return Unusable(
                 AuthReasons.RootSecretMissing,
-                $"Secret {reference.Name} does not exist; create it with the root password in key {reference.Key}:"
+                $"Secret {reference.Name} does not exist; create it with any root password in key {reference.Key}:"
                     + $" kubectl create secret generic {reference.Name} -n {@namespace}"
                     + $" --from-literal={reference.Key}=..."
             );

@@ -71,7 +71,8 @@ static class BackupReadyCondition
         view.Backup.IsKeyMissing && backup.EncryptionKeySecret is { } key
             ? ConditionValue.False(
                 Reason.SecretMissing,
-                $"Secret {key.Name} is missing; recreate it with the same encryption key in {key.Key}, because "
+                $"Secret {key.Name} is missing; recreate it with all its previous entries. Entry {key.Key} needs the"
+                    + " same encryption key, because "
                     + (
                         view.Status.Backup?.PublicKey is null
                             ? "backups cannot be restored without it"

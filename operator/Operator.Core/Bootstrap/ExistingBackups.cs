@@ -28,7 +28,13 @@ static class ExistingBackups
     }
 
     public static string Advice(ClusterView view) =>
-        $". To list the backups, run 'kubectl storecluster backup-sets {view.Name} -n {view.Namespace}'. To restore"
+        (
+            view.Spec.Replication?.Sites is null
+                ? ""
+                : ". If another site has the data, make it the primary, and set"
+                    + " spec.bootstrap.existingBackups to Ignore to copy it"
+        )
+        + $". To list the backups, run 'kubectl storecluster backup-sets {view.Name} -n {view.Namespace}'. To restore"
         + (
             Restores(view.Spec) || view.Spec.Replication?.Sites is not null
                 ? " one, recreate the StoreCluster with spec.bootstrap.restore"

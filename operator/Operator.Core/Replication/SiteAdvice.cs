@@ -13,6 +13,12 @@ static class SiteAdvice
                 + " serves only after it has reached every site"
             : "";
 
+    /// <summary>Returns the sentence to append to a quorum loss, or an empty string if there are no standbys.</summary>
+    public static string AfterQuorumLoss(StoreCluster cluster) =>
+        StandbysOf(cluster) is { } sites
+            ? $". The standby at site {sites} may have newer data than a survivor or a backup, so consider a failover"
+            : "";
+
     /// <summary>Returns the sentence to append to a result, or an empty string if there are no standbys.</summary>
     public static string AfterRepair(StoreCluster cluster) =>
         StandbysOf(cluster) is { } sites

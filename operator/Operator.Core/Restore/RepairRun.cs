@@ -137,8 +137,8 @@ static class RepairRun
                         + $" member",
             };
         var kept = seen.Repair.Lost is { Count: > 0 } lost
-            ? $"; writes that existed only on {string.Join(" and ", lost)} are missing. They remain on the retained"
-                + $" volumes of those members, unless the volumes were also lost"
+            ? $"; if any writes existed only on {string.Join(" and ", lost)}, they are missing. They remain on the"
+                + $" retained volumes of those members, unless the volumes were also lost"
             : "";
         return IsTrue(seen, ConditionTypes.Ready) && !cluster.Spec.Paused
             ? status with
@@ -219,13 +219,18 @@ static class RepairRun
         if (Survivor(cluster, member) is not { } survivor)
             return $"{member} is not running, so its state is unknown";
         var written = survivor.LastWrite is { } time ? $", last written at {time:yyyy-MM-ddTHH:mm:ssZ}" : "";
+        var unapplied = survivor.UnappliedEntries is { } count
+            ? $", plus {count} log entries that the repair applies"
+            : "";
         return $"{member} is at term {survivor.Term}, index {survivor.Index} and revision"
-            + $" {survivor.Revision}{written}{NewerBackupHint(cluster, survivor)}";
+            + $" {survivor.Revision}{unapplied}{written}{NewerBackupHint(cluster, survivor)}";
     }
 
+    /// <summary>A member that restarts without a quorum has not replayed its log yet.</summary>
     static string NewerBackupHint(StoreCluster cluster, SurvivorStatus survivor) =>
         cluster.Status?.Backup?.RecoverableRevision is { } backedUp && backedUp > survivor.Revision
-            ? $"; the backups include revision {backedUp}, so restoring from them would lose less data"
+            ? $"; the backups include revision {backedUp}"
+                + (survivor.UnappliedEntries is null ? ", so restoring from them would lose less data" : "")
             : "";
 
     static bool IsTrue(StoreClusterStatus? status, string type) =>

@@ -1,3 +1,4 @@
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
 
@@ -11,6 +12,9 @@ public sealed record RestoreObservation
     /// such StoreRestore exists.
     /// </summary>
     public StoreRestore? Approved { get; init; }
+
+    /// <summary>The pod that checks the backups of <see cref="Approved"/>, if it exists.</summary>
+    public V1Pod? SourceCheck { get; init; }
 
     /// <summary>
     /// The time of the last successful dry run for an additional PVC, or <c>null</c> if no dry run has succeeded.

@@ -14,7 +14,7 @@ namespace Operator.Core.Restore;
 ///    the status as the new cluster token. The status also records the new incarnation, the restore source, and the
 ///    revision that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to
 ///    the new incarnation. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as
-///    a quota rejects that PVC, the old members keep serving.
+///    a quota rejects that PVC, or the <see cref="SourceCheck"/> has not passed, the old members keep serving.
 /// 2. The StatefulSets of all members with numbers up to <see cref="InPlaceRestoreStatus.RetiredThrough"/> are deleted,
 ///    and the operator waits for their pods to terminate. This ensures that no client can write to the old cluster once
 ///    the new cluster is running behind the same Services.
@@ -64,6 +64,8 @@ static class RestoreRules
                     is { } risk
             )
                 return new Decision.Decline(Reason.VolumeDeleting, risk);
+            if (SourceCheck.Require(view, restore, source) is { } check)
+                return check;
             return view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity
                 ? new BeginInPlaceRestore(source, CreateStatus(view, restore, approved))
                 : new DryRunVolume(NextVolume(view));

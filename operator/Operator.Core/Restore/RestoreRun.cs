@@ -1,3 +1,4 @@
+using k8s.Models;
 using Operator.Api;
 using Operator.Core.Backup;
 using Operator.Core.Model;
@@ -21,6 +22,9 @@ public sealed record RestoreContext(
 {
     /// <summary>The error from the last request for the safety backup, or <c>null</c> if it was accepted.</summary>
     public string? RequestError { get; init; }
+
+    /// <summary>The pod that checks the backups before the members stop, if it exists.</summary>
+    public V1Pod? SourceCheck { get; init; }
 }
 
 /// <summary>
@@ -59,6 +63,11 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             return new(isRepair ? RepairRun.Plan(restore, status, context, now) : Plan(restore, status, context, now));
         if (context.Cluster is not { Status: not null } cluster)
             return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} no longer exists", now));
+        if (
+            SourceCheck.Failure(context.SourceCheck) is { } failure
+            && cluster.Status.InPlaceRestore?.Uid != restore.Uid()
+        )
+            return new RestoreRun(Fail(status, $"nothing was changed, because {failure}", now));
         return new(
             isRepair
                 ? RepairRun.TrackProgress(restore, status, cluster, now)
@@ -163,9 +172,15 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         var loss = planned.CurrentRevision is { } current ? $" The cluster is currently at revision {current}." : "";
         var kept = NeedsSafetyBackup(spec, cluster) ? ", but kept in a safety backup that is taken first" : "";
         var currentValue = spec.Confirm is { } actual ? $" (currently {actual})" : "";
+        var set = spec.BackupSetId is { } id ? $" in backup set {id}" : "";
+        var volumes =
+            cluster.Spec.Storage.RetentionPolicy.WhenScaled == RetentionPolicySpec.Delete
+                ? ". Its current volumes are then deleted, unless you first set"
+                    + " spec.storage.retentionPolicy.whenScaled to Retain"
+                : "";
         return $"set spec.confirm to {ConfirmationFor(cluster)}{currentValue} to restore StoreCluster {spec.Cluster} to"
-            + $" {RestorePlan.Describe(planned.Source!)}.{loss} Writes after the recovery point will be removed from"
-            + $" the cluster{kept}. The cluster is unavailable until the restore completes"
+            + $" {RestorePlan.Describe(planned.Source!)}{set}.{loss} Writes after the recovery point will be"
+            + $" removed from the cluster{kept}. The cluster is unavailable until the restore completes{volumes}"
             + SiteAdvice.BeforeRepair(cluster);
     }
 

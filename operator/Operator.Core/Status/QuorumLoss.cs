@@ -1,5 +1,6 @@
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Status;
 
@@ -29,8 +30,15 @@ static class QuorumLoss
                 + $" explains how to confirm it)"
             : "No member with intact data responds";
         return $"{lost.Count} of {voters} members are lost, so the cluster cannot serve reads or writes:"
-            + $" {string.Join("; ", lost.Select(DescribeMember))}.{NodeRecoveryAdvice(lost)} {best}";
+            + $" {string.Join("; ", lost.Select(DescribeMember))}.{LastCopyWarning(diagnosis, lost)}"
+            + $"{NodeRecoveryAdvice(lost)} {best}"
+            + SiteAdvice.AfterQuorumLoss(view.Cluster);
     }
+
+    static string LastCopyWarning(Diagnosis diagnosis, List<MemberHealth> lost) =>
+        diagnosis.Members.Except(lost).Select(ClaimState.StopBlocker).OfType<string>().FirstOrDefault() is { } risk
+            ? $" {risk}, so do not restart that pod before you {ClaimState.RetainAdvice}."
+            : "";
 
     /// <summary>
     /// Returns whether the member cannot contribute to a quorum. A member that has lost log entries needs a quorum to
@@ -95,6 +103,10 @@ static class QuorumLoss
                         Term = (long)report.Value.Term,
                         Index = (long)report.Value.AppliedIndex,
                         Revision = report.Value.Revision,
+                        UnappliedEntries =
+                            report.Value.LastLogIndex > report.Value.AppliedIndex
+                                ? (long)(report.Value.LastLogIndex - report.Value.AppliedIndex)
+                                : null,
                         LastWrite = view.IsInFuture(report.Value.LastWrite) ? null : report.Value.LastWrite,
                     }),
             ]

@@ -52,6 +52,12 @@ static class StorageCondition
 
     public static ConditionValue Evaluate(Diagnosis diagnosis)
     {
+        // Data that can still be saved takes precedence over data that is already lost.
+        if (
+            diagnosis.Members.Select(ClaimState.StopBlocker).FirstOrDefault(blocker => blocker is not null) is
+            { } deleted
+        )
+            return ConditionValue.False(Reason.VolumeDeleting, $"{deleted}. {DeletedClaimAdvice(diagnosis)}");
         if (
             diagnosis.Members.FirstOrDefault(member =>
                 member.Health.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged)
@@ -59,11 +65,6 @@ static class StorageCondition
             { } lost
         )
             return ConditionValue.False(lost.Health.Reason, lost.Health.Message);
-        if (
-            diagnosis.Members.Select(ClaimState.StopBlocker).FirstOrDefault(blocker => blocker is not null) is
-            { } deleted
-        )
-            return ConditionValue.False(Reason.VolumeDeleting, $"{deleted}. {DeletedClaimAdvice(diagnosis)}");
         if (FirstReporter(diagnosis, Reason.Corrupt) is not null)
             return ConditionValue.False(Reason.Corrupt, Corrupt(diagnosis));
         if (FirstReporter(diagnosis, Reason.NoSpace) is { } full)

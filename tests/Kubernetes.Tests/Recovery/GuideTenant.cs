@@ -17,6 +17,10 @@ sealed class GuideTenant(string @namespace)
     public Task PutAsync(string value) =>
         CallAsync((kv, options) => kv.PutAsync(new() { Key = Key, Value = ByteString.CopyFromUtf8(value) }, options));
 
+    /// <summary>Deletes the key, and returns the revision of the deletion.</summary>
+    public async Task<long> DeleteAsync() =>
+        (await CallAsync((kv, options) => kv.DeleteRangeAsync(new() { Key = Key }, options))).Header.Revision;
+
     public async Task<string?> GetAsync() =>
         (await CallAsync((kv, options) => kv.RangeAsync(new() { Key = Key }, options)))
             .Kvs.SingleOrDefault()

@@ -45,6 +45,8 @@ public sealed class KubernetesMemberRecoveryTests
         await cluster.Tenant.PutAsync("precious");
 
         await LoseMajorityAsync(cluster);
+        // The survivor forgets the operator's token, and cannot issue another without a quorum.
+        await cluster.RunAsync("kubectl delete pod orders-3-0");
         await cluster.RunAsync(Recovery.Find("member: Best"));
         await UntilPhaseAsync(cluster, "AwaitingConfirmation");
         await cluster.RunAsync(Recovery.Find("orders@incarnation=1"), (" --watch", ""));
@@ -59,6 +61,36 @@ public sealed class KubernetesMemberRecoveryTests
         await cluster.RunAsync("kubectl delete pvc,pods,storerestores --all --wait=false");
         await cluster.UntilReasonAsync("Available", "QuorumLost");
         await cluster.RunAsync(Recovery.Find("--safety-backup None"));
+        await cluster.UntilHealthyAsync();
+        Assert.Equal("precious", await cluster.Tenant.GetAsync());
+    }
+
+    [Fact]
+    public async Task The_volumes_that_a_repair_removed_are_used_if_the_rebuilt_members_are_lost()
+    {
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 3);
+        await cluster.Tenant.PutAsync("precious");
+
+        await KubernetesDemo.WithoutSchedulingAsync(async () =>
+        {
+            await cluster.RunAsync("kubectl delete pod orders-1-0 orders-2-0");
+            await cluster.UntilAsync("a survivor", status => status.TryGetProperty("survivors", out _));
+            await cluster.RunAsync(Recovery.Find("--from-member Best") + " --wait=false");
+            await cluster.UntilAsync("the start of the repair", status => status.TryGetProperty("incarnation", out _));
+        });
+        await cluster.UntilAsync("the end of the repair", status =>
+            GuideCluster.IsHealthy(status) && !StoreClusterFixture.Members(status).Contains("orders-1")
+        );
+        await cluster.RunAsync(
+            """
+            kubectl delete storecluster orders --cascade=foreground
+            kubectl delete pvc -l 'storecluster.io/member notin (orders-1, orders-2)'
+            kubectl apply -f orders.yaml
+            """
+        );
+        await cluster.UntilReasonAsync("Ready", "VolumesRetained");
+        await cluster.RunAsync("kubectl annotate pvc --all storecluster.io/removed-");
         await cluster.UntilHealthyAsync();
         Assert.Equal("precious", await cluster.Tenant.GetAsync());
     }

@@ -108,6 +108,38 @@ public sealed class KubernetesRecoveryTests
         Assert.Equal("served", await cluster.Tenant.GetAsync());
     }
 
+    [Fact]
+    [Soak(Shard.KubernetesRecovery)]
+    public async Task A_deleted_key_is_reverted_and_a_corrupt_volume_is_kept_by_the_restore()
+    {
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 1);
+        await cluster.Tenant.PutAsync("precious");
+        var revision = await cluster.Tenant.DeleteAsync();
+        await cluster.RunAsync(
+            Recovery.Find("store revert"),
+            ("48212", $"{revision}"),
+            ("shop.", $"{cluster.Namespace}.")
+        );
+        await cluster.RunAsync("kubectl storecluster backup orders");
+
+        await cluster.RunAsync(
+            $$"""
+            cd {{KubernetesDemo.Cluster.DirectoryPath}}/volumes
+            volume=$(kubectl get pvc data-orders-1-0 -o jsonpath='{.spec.volumeName}')
+            kubectl storecluster suspend orders
+            for log in "$volume"/*/member/wal/*.wal; do echo corrupt | dd of="$log" conv=notrunc; done
+            kubectl storecluster resume orders --wait=false
+            """
+        );
+        await cluster.UntilReasonAsync("StorageHealthy", "DiskDamaged");
+        await cluster.RunAsync(Recovery.Find("whenScaled"));
+        await cluster.RunAsync(Recovery.Find("--safety-backup None"));
+        await cluster.UntilHealthyAsync();
+        Assert.Equal("precious", await cluster.Tenant.GetAsync());
+        await cluster.RunAsync("kubectl get pvc data-orders-1-0");
+    }
+
     static async Task LoseAllVolumesAsync(int replicas)
     {
         await using var cluster = await GuideCluster.PrepareAsync();

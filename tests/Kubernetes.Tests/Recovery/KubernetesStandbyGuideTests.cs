@@ -23,6 +23,7 @@ public sealed class KubernetesStandbyGuideTests
         {
             await SetUpAsync(shell, bucket);
             await tenant.PutAsync("first");
+            await RotateKeyAsync(shell);
             await SwitchOverAsync(shell);
             Assert.Equal("first", await tenant.GetAsync());
             await RestorePrimaryAsync(shell, tenant);
@@ -115,6 +116,33 @@ public sealed class KubernetesStandbyGuideTests
         );
     }
 
+    static async Task RotateKeyAsync(Workstation shell)
+    {
+        var old = await shell.RunAsync(
+            @"kubectl get secret orders-sites -o jsonpath='{.data.replication\.key}' | base64 -d"
+        );
+        var next = await shell.RunAsync(Standby.Find("openssl rand -hex 32"));
+        foreach (var keys in new[] { $"{old}\n{next}", $"{next}\n{old}", next })
+        {
+            // Changing an annotation makes the kubelet refresh the pod's Secrets at once.
+            foreach (var site in new[] { East, West })
+                await shell.RunAsync(
+                    $$$"""
+                    kubectl patch secret orders-sites -n {{{site}}} \
+                      -p '{"stringData":{"replication.key":{{{JsonSerializer.Serialize(
+                        keys
+                    )}}}}}'
+                    kubectl annotate pod orders-1-0 -n {{{site}}} --overwrite refresh=$RANDOM
+                    """
+                );
+            foreach (var site in new[] { East, West })
+                await KubernetesDemo.UntilMountedAsync(site, "orders-1-0", "replication.key", keys);
+        }
+
+        await UntilRoleAsync(West, "Standby");
+        await shell.RunAsync($"kubectl storecluster backup orders -n {East}");
+    }
+
     static async Task SwitchOverAsync(Workstation shell)
     {
         await shell.RunAsync($"{Runbooks.Find("store()")}\n{Runbooks.Find("--dry-run")}");
@@ -153,12 +181,10 @@ public sealed class KubernetesStandbyGuideTests
 
     static async Task RebuildStandbyAsync(Workstation shell)
     {
+        await shell.RunAsync(Standby.Find("delete pvc"), (East, West));
         await shell.RunAsync(
-            """
-            kubectl delete storecluster orders --cascade=foreground
-            kubectl delete pvc --all
-            kubectl apply -f standby.yaml
-            """
+            "kubectl patch --local -f standby.yaml --type merge -p 'spec: {bootstrap: {existingBackups: Ignore}}'"
+                + " -o yaml | kubectl apply -f -"
         );
         await CopyCertificateAsync(shell, from: West, to: East);
         await UntilRoleAsync(West, "Standby");

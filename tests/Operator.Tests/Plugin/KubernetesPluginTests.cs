@@ -362,6 +362,8 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     {
         await using var member = await ServeAsync("https", ExternalCA.Root(DateTime.UtcNow));
         await CreatePodAsync("orders-2-0", Labels.ForCluster("orders"));
+        var binary = await plugin.RunAsync("etcdctl orders -- get \uFFFDtenants/");
+        Assert.Contains("not valid UTF-8", $"{binary}", StringComparison.Ordinal);
         var impostor = await plugin.RunAsync("etcdctl orders --member orders-2 -- get key");
         Assert.Contains("pod for member orders-2", impostor.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("port-forward", plugin.Calls, StringComparison.Ordinal);

@@ -377,6 +377,49 @@ public sealed class InPlaceRestoreTests
         Assert.Equal((3, "uid-9"), (resumed.InPlaceRestore.RetiredThrough, resumed.InPlaceRestore.Uid));
     }
 
+    [Fact]
+    public void A_restore_from_a_location_without_backups_fails_while_the_members_keep_serving()
+    {
+        using var simulation = new Simulation();
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
+        simulation.Restore(
+            "back",
+            new StoreRestoreSpec
+            {
+                ClusterRef = new() { Name = Scenario.Cluster },
+                From = new()
+                {
+                    S3 = new() { Bucket = "backups", Prefix = "typo" },
+                },
+                Confirm = "orders@incarnation=1",
+            }
+        );
+        simulation.RunUntilRestore("back", StoreRestoreStatus.Failed);
+        simulation.RunUntilSettled(Scenario.Cluster);
+
+        Assert.Matches("^nothing was changed.*there are no backups$", simulation.Restore("back").Status!.Message);
+        Assert.Null(simulation.Cluster(Scenario.Cluster).Status!.InPlaceRestore);
+        Assert.True(simulation.HasMember("orders-1"));
+    }
+
+    [Fact]
+    public void The_check_of_the_backups_can_be_skipped()
+    {
+        using var simulation = new Simulation();
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
+        simulation.Restore(
+            "back",
+            new StoreRestoreSpec
+            {
+                ClusterRef = new() { Name = Scenario.Cluster },
+                SkipSourceCheck = true,
+                Confirm = "orders@incarnation=1",
+            }
+        );
+        simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
+        Assert.Single(simulation.Table.List("pods"));
+    }
+
     public static TheoryData<string> Stages => ["started", "seed created", "seed running", "bootstrapped", "joining"];
 
     [Theory]

@@ -878,6 +878,48 @@ public sealed class RestoreRunTests
         Assert.Contains("spec.suspend", status.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(900L, false)]
+    public void Backups_are_recommended_over_a_survivor_only_if_it_has_applied_its_log(
+        long? unapplied,
+        bool isRecommended
+    )
+    {
+        var context = CreateContext();
+        var status = context.Cluster!.Status! with
+        {
+            Conditions = null,
+            Voters = 3,
+            Backup = new() { RecoverableRevision = 500 },
+            Survivors =
+            [
+                new()
+                {
+                    Name = "orders-1",
+                    Revision = 1,
+                    UnappliedEntries = unapplied,
+                },
+            ],
+        };
+        var repair = Restore(
+            new()
+            {
+                ClusterRef = new() { Name = "orders" },
+                Member = StoreRestoreSpec.Best,
+            }
+        );
+        var plan = RestoreRun.Decide(
+            repair,
+            context with
+            {
+                Cluster = context.Cluster with { Status = status },
+            },
+            World.Now
+        );
+        Assert.Equal(isRecommended, plan.Status.Message!.Contains("would lose less data", StringComparison.Ordinal));
+    }
+
     static StoreRestore TakingSafetyBackup()
     {
         var spec = new StoreRestoreSpec

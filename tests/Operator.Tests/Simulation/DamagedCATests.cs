@@ -32,6 +32,30 @@ public sealed class DamagedCATests
     }
 
     [Fact]
+    public void The_loss_of_all_certificates_is_repaired_and_reported()
+    {
+        using var simulation = new Simulation();
+        simulation.Apply(Scenario.Cluster, Scenario.Spec(1));
+        simulation.RunUntilSettled(Scenario.Cluster);
+        bool IsReported()
+        {
+            simulation.SendEvents();
+            return simulation.Table.List("events").Any(recorded => (string?)recorded["reason"] == "CAReplaced");
+        }
+        Assert.False(IsReported());
+
+        // No CA can be announced in advance, so handshakes fail until the member has loaded the new certificates.
+        simulation.Tls.AllowsFailures = true;
+        foreach (var secret in simulation.Table.List("secrets"))
+            simulation.Delete("secrets", ObjectTable.KeyOf(secret).Name);
+        simulation.RunUntil(IsReported, TimeSpan.FromMinutes(1), () => simulation.Describe(Scenario.Cluster));
+        simulation.Run(TimeSpan.FromMinutes(2));
+        simulation.Tls.AllowsFailures = false;
+        simulation.Run(TimeSpan.FromSeconds(10));
+        simulation.RunUntilSettled(Scenario.Cluster);
+    }
+
+    [Fact]
     public void A_damaged_user_provided_Secret_is_reported_until_it_is_fixed()
     {
         using var simulation = new Simulation();

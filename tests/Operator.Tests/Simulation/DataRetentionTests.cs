@@ -333,12 +333,12 @@ public sealed class DataRetentionTests
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Orders, Scenario.Spec(1));
+        simulation.Store.Backups.DeletedAfterCheck.Add("backups");
         simulation.Restore(
             "back",
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = Orders },
-                From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "gone" } },
                 Confirm = "orders@incarnation=1",
             }
         );
@@ -358,6 +358,7 @@ public sealed class DataRetentionTests
         else
             simulation.Delete("storeclusters", Orders);
         simulation.Run(TimeSpan.FromMinutes(1));
+        simulation.Store.Backups.Buckets.Add("backups");
         simulation.Apply(Orders, Scenario.BackedUp(Scenario.Spec(1), "backups"));
         if (orphan)
         {

@@ -392,11 +392,46 @@ public sealed class QuorumLossTests
         simulation.Run(TimeSpan.FromMinutes(1));
     }
 
-    static Simulation CreateWithQuorumLoss(out List<string> nodes)
+    [Fact]
+    public void A_quorum_loss_warns_that_the_last_copy_is_on_a_deleted_PVC()
+    {
+        using var simulation = new Simulation();
+        simulation.Apply(Orders, Scenario.Spec(3));
+        simulation.RunUntilSettled(Orders);
+        simulation.Safety.RecordDisruption();
+        foreach (var member in new[] { 1, 2, 3 })
+            simulation.Delete(Claims, $"data-orders-{member}-0");
+        simulation.Delete("pods", "orders-1-0");
+        simulation.Delete("pods", "orders-3-0");
+        simulation.Run(TimeSpan.FromMinutes(2));
+
+        Assert.Matches(
+            "PVC data-orders-2-0 is marked.*do not restart",
+            simulation.Condition(Orders, "Available")!.Message
+        );
+        Assert.Equal("VolumeDeleting", simulation.Condition(Orders, "StorageHealthy")!.Reason);
+    }
+
+    [Fact]
+    public void With_authentication_a_survivor_that_restarts_without_a_quorum_can_be_rebuilt_from()
+    {
+        using var simulation = CreateWithQuorumLoss(out _, hasAuth: true);
+        simulation.Delete("pods", "orders-1-0");
+        simulation.Run(TimeSpan.FromMinutes(1));
+
+        simulation.Repair("repair", Orders, StoreRestoreSpec.Best);
+        simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
+        simulation.Confirm("repair", "orders@incarnation=1");
+        simulation.RunUntilRestore("repair", StoreRestoreStatus.Succeeded);
+    }
+
+    static Simulation CreateWithQuorumLoss(out List<string> nodes, bool hasAuth = false)
     {
         var simulation = new Simulation();
         simulation.Kubernetes.UseLocalVolumes();
-        simulation.Apply(Orders, Scenario.Spec(3));
+        if (hasAuth)
+            simulation.Secret("root", "first");
+        simulation.Apply(Orders, hasAuth ? Scenario.WithAuth(Scenario.Spec(3)) : Scenario.Spec(3));
         simulation.RunUntilSettled(Orders);
         nodes =
         [

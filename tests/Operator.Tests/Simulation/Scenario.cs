@@ -476,7 +476,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                         Confirm = $"orders@incarnation={incarnation}",
                     }
                 );
-            simulation.Store.Backups.Buckets.Remove("first");
+            simulation.Store.Backups.DeletedAfterCheck.Add("first");
             CreateRestore("from-first", "first", incarnation: 1);
             simulation.RunUntil(
                 () =>

@@ -34,6 +34,17 @@ sealed class SimulatedBackups(TimeProvider time)
             || Buckets.Contains(new Uri(location).Host)
         ) && fullBackups.Keys.All(backup => backup.Location != location);
 
+    /// <summary>The buckets that are deleted as soon as the check before a restore has read them.</summary>
+    public HashSet<string> DeletedAfterCheck { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the result of a dry run of <see cref="Restore"/>.</summary>
+    public string Check(string location)
+    {
+        var error = Restore(location);
+        Buckets.RemoveWhere(bucket => location == $"s3://{bucket}" && DeletedAfterCheck.Remove(bucket));
+        return error;
+    }
+
     /// <summary>Returns the error output of <c>store snapshot restore</c>, or an empty string on success.</summary>
     public string Restore(string location) =>
         Snapshots.Contains(location) ? ""

@@ -99,7 +99,13 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         foreach (var set in table.List("statefulsets"))
             Sync(Observe(set));
         foreach (var pod in table.List(Pods))
-            Run(pod);
+        {
+            if ((string?)pod["spec"]!["restartPolicy"] == "Never")
+                RunSourceCheck(pod);
+            else
+                Run(pod);
+        }
+
         AssignLoadBalancerAddresses();
         ReleaseClaims();
         Expansion.Tick();
@@ -289,6 +295,28 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         named["namespace"] = key.Namespace;
         named["name"] = key.Name;
         return new JsonObject { ["metadata"] = named, ["spec"] = spec.DeepClone() };
+    }
+
+    /// <summary>Runs the pod that reads the backups before a restore.</summary>
+    void RunSourceCheck(JsonObject pod)
+    {
+        if (pod["metadata"]!["deletionTimestamp"] is not null)
+            table.Remove(Pods, ObjectTable.KeyOf(pod));
+        else if (pod["status"]?["containerStatuses"] is null)
+        {
+            var error = store.Backups.Check(FlagsOf(pod["spec"]!["containers"]![0]!)["location"]);
+            var exit = new JsonObject { ["exitCode"] = error.Length == 0 ? 0 : 1, ["message"] = error };
+            var state = new JsonObject { ["terminated"] = exit };
+            var finished = (JsonObject)pod.DeepClone();
+            finished["status"] = new JsonObject
+            {
+                ["phase"] = error.Length == 0 ? "Succeeded" : "Failed",
+                ["containerStatuses"] = new JsonArray(
+                    new JsonObject { ["name"] = ContainerNames.Restore, ["state"] = state }
+                ),
+            };
+            table.Put(Pods, finished);
+        }
     }
 
     void Run(JsonObject pod)

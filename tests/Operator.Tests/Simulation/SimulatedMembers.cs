@@ -53,21 +53,21 @@ sealed class SimulatedMembers(
             var method = request.RequestUri.AbsolutePath;
             if (process.ForgeResponse?.Invoke(method) is { } forged)
                 return Respond(forged, 0, "");
-            SimulatedAuth.EnforceRequireAuth(
-                process,
-                method,
-                request.Headers.TryGetValues(Store.Protocol.AuthSetup.PasswordHeader, out var setup)
-                    ? setup.First()
-                    : null
-            );
-            SimulatedAuth.Authorize(
-                process,
-                method,
-                request.Headers.TryGetValues("token", out var token) ? token.First() : null,
-                process.RequiresClientCertificate
-                    ? endpoint.Tls?.ClientCertificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
-                    : null
-            );
+            var setupPassword = request.Headers.TryGetValues(Store.Protocol.AuthSetup.PasswordHeader, out var setup)
+                ? setup.First()
+                : null;
+            SimulatedAuth.EnforceRequireAuth(process, method, setupPassword);
+            if (method == "/etcdserverpb.Auth/Authenticate")
+                RequireLeader(process);
+            if (LeaderOf(process) is not null || setupPassword is null || setupPassword != process.SetupPassword)
+                SimulatedAuth.Authorize(
+                    process,
+                    method,
+                    request.Headers.TryGetValues("token", out var token) ? token.First() : null,
+                    process.RequiresClientCertificate
+                        ? endpoint.Tls?.ClientCertificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
+                        : null
+                );
             var response = Respond(process, method, body);
             return store.ShouldDrop() ? throw new HttpRequestException("connection reset") : Respond(response, 0, "");
         }

@@ -200,6 +200,9 @@ static class WorldState
             .ToList();
         foreach (var (plural, item) in simulation.Table.All)
         {
+            // The pod that checked a restore's backups is named after the UID of its StoreRestore.
+            if (plural == "pods" && (string?)item["spec"]!["restartPolicy"] == "Never")
+                continue;
             var copy = (JsonObject)item.DeepClone();
             Strip(copy, omitted);
             // The revision number is the generation of the StoreCluster.

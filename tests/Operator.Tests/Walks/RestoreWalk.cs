@@ -270,8 +270,12 @@ sealed class RestoreWalk : IWalk
 
     void DeleteBucket(string bucket)
     {
-        Log($"bucket {bucket} is deleted");
-        simulation.Store.Backups.Buckets.Remove(bucket);
+        var isLater = simulation.Now.Second % 2 == 0;
+        Log($"bucket {bucket} is deleted{(isLater ? " after its next check" : "")}");
+        if (isLater)
+            simulation.Store.Backups.DeletedAfterCheck.Add(bucket);
+        else
+            simulation.Store.Backups.Buckets.Remove(bucket);
     }
 
     /// <summary>
@@ -376,6 +380,7 @@ sealed class RestoreWalk : IWalk
         var before = Text(Cluster.Spec);
         var wasBucketMissing = !simulation.Store.Backups.Buckets.IsSupersetOf(Buckets);
         simulation.Store.Backups.Buckets.UnionWith(Buckets);
+        simulation.Store.Backups.DeletedAfterCheck.Clear();
         var failing = Restores
             .Where(restore =>
                 restore.Status is { Phase: StoreRestoreStatus.Restoring }
