@@ -568,8 +568,8 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     /// <summary>
     /// Selects a node for a pod. Among the available nodes that can access the pod's volume, the node with the fewest
-    /// members of its cluster is chosen, and then the one with the fewest pods. Returns <c>null</c> if no node
-    /// qualifies.
+    /// members of its cluster is chosen, then the one whose zone has the fewest, and then the one with the fewest pods.
+    /// Returns <c>null</c> if no node qualifies.
     /// </summary>
     string? Schedule(JsonObject pod) =>
         nodes
@@ -579,8 +579,16 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             .MinBy(node =>
             {
                 var others = table.List(Pods).Where(other => NodeOf(other) == node && other != pod).ToList();
-                return (others.Count(other => ClusterOf(other) == ClusterOf(pod)), others.Count);
+                var members = table
+                    .List(Pods)
+                    .Where(other => ClusterOf(other) == ClusterOf(pod) && other != pod)
+                    .ToList();
+                var inZone = ZoneOf(node) is { } zone ? members.Count(member => ZoneOf(NodeOf(member)) == zone) : 0;
+                return (members.Count(member => NodeOf(member) == node), inZone, others.Count);
             });
+
+    string? ZoneOf(string node) =>
+        (string?)table.Get("nodes", new ObjectKey("", node))?["metadata"]!["labels"]![Api.SpreadSpec.Zone];
 
     static string? ClusterOf(JsonObject pod) => (string?)pod["metadata"]!["labels"]?[Labels.Cluster];
 

@@ -88,6 +88,19 @@ public sealed class RelocationTests : IDisposable
         Assert.Equal(degraded, Degraded);
     }
 
+    [Fact]
+    public void A_member_of_a_crowded_zone_moves_to_the_empty_zone_once_it_is_available()
+    {
+        foreach (var (node, zone) in new[] { ("node-1", "a"), ("node-2", "a"), ("node-3", "b"), ("node-4", "c") })
+            EditNode(node, edited => edited["metadata"]!["labels"]![SpreadSpec.Zone] = zone);
+        Cordon("node-4", isCordoned: true);
+        Create(Scenario.Spec(3));
+
+        Cordon("node-4", isCordoned: false);
+        RunUntil(() => simulation.IsSettled(Orders) && Degraded is null && Status.Journal!.Relocation is null);
+        Assert.Equal(["node-3", "node-4"], Nodes.Skip(1));
+    }
+
     /// <summary>The free node looks available, but the scheduler does not use it, or uses no node at all.</summary>
     [Theory]
     [InlineData(false)]
