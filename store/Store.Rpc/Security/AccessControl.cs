@@ -74,8 +74,8 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         var connection = http.Features.Get<ClientConnection>();
         var token = GrpcHeaders.TokenOf(http.Request.Headers);
         var pinned = connection?.PinnedTenant;
-        // A login needs a quorum, and so does a token from before a restart. Whoever repairs a quorum loss must still
-        // be able to compare the members.
+        // A login needs a quorum, and so does a token from before a restart. The operator must still be able to
+        // compare the members when it repairs a quorum loss.
         if (!node.HasLeader && requirement?.IsPresented(http) == true)
             (caller, token) = (new(StoreError.None, new(AuthView.Root, node.View.Auth.Revision)), null);
         else if (token is not null)
