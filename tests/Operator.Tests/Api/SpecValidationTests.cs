@@ -16,6 +16,11 @@ public sealed class SpecValidationTests
         "{ resources: { limits: { memory: 1Gi } },"
             + " podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 255Mi } } }] } } }"
     )]
+    [InlineData(
+        "spec.podTemplate",
+        "{ backup: { target: { volume: { claimName: backups } }, unencrypted: true }, podTemplate: { spec: {"
+            + " containers: [{ name: backup-agent, resources: { limits: { memory: 64Mi } } }] } } }"
+    )]
     public void Errors_that_CEL_cannot_detect_are_reported_with_the_field_path(string field, string spec) =>
         Assert.StartsWith(field, SpecValidation.Check(Planner.Features, Read(spec)), StringComparison.Ordinal);
 

@@ -119,6 +119,25 @@ public sealed partial class MonitoringTests
         );
     }
 
+    /// <summary>These pods have scrape annotations, so such a job would scrape them a second time.</summary>
+    [Theory]
+    [InlineData("storecluster_io_cluster: orders", true)]
+    [InlineData("app_kubernetes_io_name: store-operator", true)]
+    [InlineData("app_kubernetes_io_name: shop", false)]
+    public async Task The_documented_exclusions_drop_only_members_and_the_operator(string label, bool isDropped)
+    {
+        var exclusions = File.ReadLines(Repository.At("operator", "docs", "monitoring.md"))
+            .Where(line => line.StartsWith("- { source_labels:", StringComparison.Ordinal))
+            .Select(line => line[2..]);
+        var config = $$"""
+            scrape_configs:
+              - job_name: annotated
+                static_configs: [{ targets: ["10.1.2.3:1"], labels: { __meta_kubernetes_pod_label_{{label}} } }]
+                relabel_configs: [{{string.Join(", ", exclusions)}}]
+            """;
+        Assert.Equal(isDropped, Assert.Single(await LabelsAsync(config, "annotated"))?["job"] is null);
+    }
+
     /// <summary>
     /// Some alerts join two metrics on the pod label. If that label is not unique, these alerts never fire for a
     /// cluster with multiple members.

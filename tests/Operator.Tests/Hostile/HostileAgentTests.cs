@@ -80,6 +80,26 @@ public sealed class HostileAgentTests
     }
 
     [Fact]
+    public async Task The_backup_to_verify_reaches_the_agent_as_one_escaped_parameter()
+    {
+        string? requested = null;
+        await using var server = await ServeAsync(context =>
+        {
+            requested = context.Request.Query["verify"];
+            return Task.CompletedTask;
+        });
+        await new AgentClient(DialTo(AddressOf(server))).RequestFullBackupAsync(
+            new MemberEndpoint("10.0.0.1", Ports.Client, "orders-1", Tls: null),
+            new MemberName("orders", 1),
+            "",
+            verify: "new&after=old",
+            password: null,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal("new&after=old", requested);
+    }
+
+    [Fact]
     public async Task An_agent_message_is_truncated_to_a_single_line_before_it_is_written_to_status()
     {
         var text = $"fake:\\nline{new string('a', 5000)}";

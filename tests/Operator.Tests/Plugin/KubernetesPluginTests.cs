@@ -231,7 +231,9 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         var result = await backup;
         Assert.Equal(exitCode, result.ExitCode);
         Assert.Contains(outcome, result.Output + result.Error, StringComparison.Ordinal);
-        Assert.Matches($"{created} +{phase}", (await plugin.RunAsync("backups orders")).Output);
+        var listing = (await plugin.RunAsync("backups orders")).Output;
+        Assert.Matches($"{created} +{phase}", listing);
+        Assert.StartsWith("The backups have not been inspected.", listing, StringComparison.Ordinal);
         var listed = JsonNode.Parse((await plugin.RunAsync("backups orders -o json")).Output)!["storeBackups"]![0]!;
         Assert.Equal($"{created} {phase}", $"{listed["name"]} {listed["status"]!["phase"]}");
     }

@@ -429,6 +429,10 @@ public sealed class RestoreRunTests
             run.Status.Message,
             StringComparison.Ordinal
         );
+
+        var primary = restored with { Spec = restored.Spec with { Replication = Site.Sites } };
+        run = RestoreRun.Decide(restore with { Status = taken }, CreateContext() with { Cluster = primary }, World.Now);
+        Assert.Contains("set its spec.replication.rejoin", run.Status.Message, StringComparison.Ordinal);
     }
 
     /// <summary>All members may be down, in which case the safety backup can never complete.</summary>

@@ -539,6 +539,22 @@ public sealed class DataRetentionTests
         Assert.Equal(name.Name, Assert.Single(simulation.Cluster(Orders).Status!.RetainedVolumes!).ClaimName);
     }
 
+    [Fact]
+    public void The_volume_of_a_failed_bootstrap_restore_is_not_described_as_the_data_of_a_cluster()
+    {
+        using var simulation = new Simulation();
+        var restore = new RestoreSpec { From = new() { S3 = new() { Bucket = "missing" } } };
+        simulation.Apply(Orders, Scenario.Spec(1) with { Bootstrap = new() { Restore = restore } });
+        simulation.Run(TimeSpan.FromMinutes(1));
+        simulation.Delete("storeclusters", Orders);
+        simulation.Run(TimeSpan.FromMinutes(1));
+        simulation.Apply(Orders, Scenario.Spec(1));
+        simulation.RunUntilSettled(Orders);
+
+        var retained = Assert.Single(simulation.Cluster(Orders).Status!.RetainedVolumes!);
+        Assert.StartsWith("left over from a bootstrap or restore", retained.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>A user recreates PVCs for retained volumes, or for volumes that a backup tool has restored.</summary>
     [Fact]
     public void PVCs_that_are_recreated_without_metadata_are_adopted_after_the_user_follows_the_status()

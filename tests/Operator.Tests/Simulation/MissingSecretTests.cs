@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Observers;
@@ -141,6 +142,18 @@ public sealed class MissingSecretTests
         Assert.Contains("openssl rand", Report(restored: null), StringComparison.Ordinal);
         Assert.Contains("original encryption key", Report(backup.EncryptionKeySecret), StringComparison.Ordinal);
         Assert.DoesNotContain("openssl rand", Report(backup.EncryptionKeySecret), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_Secret_with_a_new_and_a_previous_encryption_key_is_accepted()
+    {
+        var keys = Encoding.ASCII.GetBytes($"{new string('a', 64)}\n---\n{new string('b', 64)}\n");
+        var backup = WithSecrets().Backup! with { Target = new() { S3 = new() { Bucket = "backups" } } };
+        var secrets = new Dictionary<string, V1Secret>
+        {
+            ["key"] = new() { Data = new Dictionary<string, byte[]> { ["key"] = keys } },
+        };
+        Assert.Empty(ReferencedSecrets.ValidateBackup(backup, Simulation.Namespace, secrets, null));
     }
 
     /// <summary>The agents have already read the key and keep running.</summary>

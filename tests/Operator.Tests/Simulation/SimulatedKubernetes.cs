@@ -304,6 +304,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             table.Remove(Pods, ObjectTable.KeyOf(pod));
         else if (pod["status"]?["containerStatuses"] is null)
         {
+            // The pod has no data volume, so a real restore would fail.
+            if (!pod["spec"]!["containers"]![0]!["args"]!.AsArray().GetValues<string>().Contains("--dry-run"))
+                throw new InvalidOperationException("The pod that checks the backups lacks --dry-run.");
             var error = store.Backups.Check(FlagsOf(pod["spec"]!["containers"]![0]!)["location"]);
             var exit = new JsonObject { ["exitCode"] = error.Length == 0 ? 0 : 1, ["message"] = error };
             var state = new JsonObject { ["terminated"] = exit };

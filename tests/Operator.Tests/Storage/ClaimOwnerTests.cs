@@ -46,10 +46,24 @@ public sealed class ClaimOwnerTests
         simulation.Delete("pods", "orders-2-0");
         simulation.Run(TimeSpan.FromSeconds(10));
         simulation.StartOperator();
+        // The garbage collector would delete every PVC that the adopted StatefulSet creates.
+        simulation.RunUntil(
+            () => ClaimOwner(simulation, "orders-2") == simulation.Cluster(Orders).Metadata.Uid,
+            TimeSpan.FromMinutes(1),
+            () => simulation.Describe(Orders)
+        );
         simulation.RunUntil(
             () => simulation.HasMember("orders-4") && simulation.IsSettled(Orders),
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
+    }
+
+    static string? ClaimOwner(Simulation simulation, string member)
+    {
+        var template = simulation
+            .Table.Get("statefulsets", Simulation.Key(member))
+            ?["spec"]!["volumeClaimTemplates"]![0];
+        return (string?)template?["metadata"]!["ownerReferences"]![0]!["uid"];
     }
 }

@@ -59,6 +59,16 @@ public sealed class NextBackupTests
         Assert.IsType<NextBackup.Full>(Decide(Member(1, 100), 6 * 3600, Full(100)));
 
     [Fact]
+    public void A_new_encryption_key_starts_one_full_backup()
+    {
+        static NextBackup DecideWithNewKey(params Manifest[] backups) =>
+            NextBackup.Decide(backups, Member(1, 100), Schedule, Time(1), isFullInProgress: false, keyId: "new");
+        var earlier = Full(100) with { KeyId = "old" };
+        Assert.IsType<NextBackup.Full>(DecideWithNewKey(earlier));
+        Assert.IsType<NextBackup.Nothing>(DecideWithNewKey(earlier, Full(100, at: 0.5) with { KeyId = "new" }));
+    }
+
+    [Fact]
     public void Incremental_backups_continue_while_a_full_backup_is_in_progress()
     {
         Assert.IsType<NextBackup.Incremental>(

@@ -157,6 +157,25 @@ public sealed class AgentTests : IDisposable
         Assert.Contains("no private key", rejected.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_restore_verification_runs_on_request_although_none_is_scheduled()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        Directory.CreateDirectory(Location);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await using var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch());
+        await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancellationToken), cancellationToken);
+        var full = (await agent.StatusAsync(cancellationToken)).GetProperty("lastFull").GetProperty("id").GetString();
+
+        Assert.Equal(202, await agent.PostAsync($"/full?after=&verify={full}", null, cancellationToken));
+        var verified = await agent.WaitAsync(
+            "restore verification has completed",
+            status => status.TryGetProperty("lastVerification", out _),
+            cancellationToken
+        );
+        Assert.Equal(full, verified.GetProperty("lastVerification").GetProperty("fullBackup").GetString());
+    }
+
     /// <summary>Simulates a pod that restarts more than once per restore verification interval.</summary>
     [Fact]
     public async Task The_last_restore_verification_result_survives_an_agent_restart()

@@ -122,7 +122,9 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         async Task<StatusResponse> StatusAsync(Metadata caller) =>
             await new Maintenance.MaintenanceClient(reconnected).StatusAsync(new(), caller, cancellationToken: Token);
 
-        Assert.Equal(0UL, (await StatusAsync([.. root, .. Setup])).Leader);
+        // Root's own token would prove nothing, because the member grants it again when it replays its log.
+        Assert.Equal(0UL, (await StatusAsync(Setup)).Leader);
+        Assert.Equal(0UL, (await StatusAsync([new("token", "forgotten.1"), .. Setup])).Leader);
         await Assert.ThrowsAsync<RpcException>(() => StatusAsync(new() { { AuthSetup.PasswordHeader, "guess" } }));
     }
 
