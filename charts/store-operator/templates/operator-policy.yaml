@@ -43,7 +43,8 @@ spec:
       message: the operator may only write objects that have a storecluster.io label or annotation
     - expression: >-
         !(variables.kind in ['Pod', 'PersistentVolumeClaim']) || request.operation != 'CREATE' || request.dryRun
-      message: the operator may create pods and PVCs only as a dry run
+        || (variables.kind == 'Pod' && variables.metadata.name.startsWith('restore-check-'))
+      message: the operator may create pods and PVCs only as a dry run, except for the check before a restore
     - expression: >-
         variables.kind != 'Pod' || request.operation != 'UPDATE' || variables.written.spec == dyn(oldObject).spec
       message: the operator may only change the metadata of a pod
@@ -88,6 +89,8 @@ spec:
   variables:
     - name: isPod
       expression: "request.kind.kind == 'Pod'"
+    - name: isPodDryRun
+      expression: "variables.isPod && request.dryRun"
     - name: template
       expression: "variables.isPod ? dyn(object) : dyn(object).spec.template"
     - name: pod
@@ -152,16 +155,16 @@ spec:
         'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
         'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem'])
       message: "restricted profile: pods may set only safe sysctls"
-    # The remaining checks are stricter than the restricted profile. The token and volume checks skip Pod objects, which
-    # the operator creates only as dry runs and into which webhooks might inject tokens.
+    # The remaining checks are stricter than the restricted profile. The token and volume checks skip dry runs of
+    # pods, into which webhooks might inject tokens.
     - expression: >-
-        variables.isPod || (!variables.pod.?automountServiceAccountToken.orValue(true)
+        variables.isPodDryRun || (!variables.pod.?automountServiceAccountToken.orValue(true)
         && variables.volumes.all(volume, volume.?projected.?sources.orValue([]).all(source,
         !has(source.podCertificate) && (!has(source.serviceAccountToken)
         || source.serviceAccountToken.?audience.orValue('') in ['sts.amazonaws.com', 'api://AzureADTokenExchange']))))
       message: members must not mount ServiceAccount credentials, except for AWS and Azure workload identity
     - expression: >-
-        variables.isPod || (dyn(object).spec.?volumeClaimTemplates.orValue([])
+        variables.isPodDryRun || (dyn(object).spec.?volumeClaimTemplates.orValue([])
         + variables.volumes.filter(volume, has(volume.ephemeral)).map(volume, volume.ephemeral.volumeClaimTemplate))
         .all(claim, !has(claim.spec.volumeName) && !has(claim.spec.selector))
       message: the PVC templates of members must not select an existing PersistentVolume

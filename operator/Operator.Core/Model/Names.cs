@@ -158,6 +158,9 @@ public static class Annotations
     /// </summary>
     public const string Removed = "storecluster.io/removed";
 
+    /// <summary>The annotation that names the StoreRestore whose backups a pod checks.</summary>
+    public const string Restore = "storecluster.io/restore";
+
     /// <summary>The annotation that records when the operator last wrote a certificate Secret.</summary>
     public const string UpdatedAt = "storecluster.io/updated-at";
 

@@ -12,6 +12,7 @@ namespace Operator.Core.Restore;
 /// </summary>
 public static class SourceCheck
 {
+    /// <summary>Returns the name of the pod. The chart's admission policy allows it by its prefix.</summary>
     public static string PodName(StoreRestore restore) => $"restore-check-{restore.Uid()}";
 
     /// <summary>Returns why the check failed, or <c>null</c> if it has not failed.</summary>
@@ -52,7 +53,7 @@ public static class SourceCheck
         };
 
     /// <summary>Derives the pod from that of the future seed member, so that both have the same access.</summary>
-    static V1Pod Build(ClusterView view, StoreRestore restore, RestoreSpec source)
+    internal static V1Pod Build(ClusterView view, StoreRestore restore, RestoreSpec source)
     {
         var seed = MemberNumbers.Next(view);
         var future = view with { Cluster = view.Cluster with { Status = view.Status with { Restore = source } } };
@@ -74,7 +75,7 @@ public static class SourceCheck
             NamespaceProperty = view.Namespace,
             // Without the cluster's label, no Service or PodDisruptionBudget selects the pod.
             Labels = UserLabels.Merge([new(Labels.ManagedBy, Labels.Operator)], added?.Labels),
-            Annotations = UserLabels.Normalize(added?.Annotations),
+            Annotations = UserLabels.Merge([new(Annotations.Restore, restore.Name())], added?.Annotations),
             OwnerReferences = [owner],
         };
         return new V1Pod { Metadata = metadata, Spec = spec }.Initialize();

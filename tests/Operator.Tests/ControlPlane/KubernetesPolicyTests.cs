@@ -4,6 +4,7 @@ using Operator.Api;
 using Operator.Controller.KubernetesApi;
 using Operator.Core;
 using Operator.Core.Model;
+using Operator.Core.Restore;
 using Operator.Core.Workload;
 using Xunit;
 
@@ -126,6 +127,29 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         Assert.Contains(
             "storecluster.io label",
             $"{await api.DeleteAsync<V1Secret>(key, foreign.Uid(), Cancellation)}"
+        );
+    }
+
+    [Fact]
+    public async Task The_operator_token_can_check_the_backups_of_a_restore_in_a_pod_without_API_credentials()
+    {
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(ForOperator);
+        await UntilRejectedAsync(policies.AsOperator, Member(policies, Template(Unrestricted[0])));
+        var restore = new StoreRestore
+        {
+            Metadata = new() { Name = "back", Uid = "1" },
+            Spec = new(),
+        };
+        var source = new RestoreSpec { From = new() { S3 = new() { Bucket = "backups" } } };
+        var pod = SourceCheck.Build(new World().Bootstrapped(1).View(), restore, source);
+        (pod.Metadata.NamespaceProperty, pod.Metadata.OwnerReferences) = (policies.Namespace, null);
+
+        Assert.Null((await policies.AsOperator.CreateAsync(pod, Cancellation)).Error);
+        (pod.Metadata.Name, pod.Spec.AutomountServiceAccountToken) = ("restore-check-2", true);
+        Assert.Contains(
+            "ServiceAccount credentials",
+            $"{(await policies.AsOperator.CreateAsync(pod, Cancellation)).Error}"
         );
     }
 
