@@ -146,6 +146,7 @@ public sealed class FieldTests
         ["StoreRestore.revision"] = "A_time_or_revision_overrides_the_revision_of_the_StoreBackup",
         ["StoreRestore.member"] = "A_single_StoreRestore_rebuilds_the_cluster_from_the_surviving_member",
         ["StoreRestore.safetyBackup"] = "A_confirmed_restore_takes_the_safety_backup_before_it_changes_the_cluster",
+        ["StoreRestore.skipSourceCheck"] = "The_check_of_the_backups_can_be_skipped",
         ["StoreRestore.confirm"] = "A_restore_describes_the_data_loss_and_accepts_only_the_exact_confirmation",
         ["StoreTenant.clusterRef"] = TenantSetup,
         ["StoreTenant.quota"] = TenantSetup,
