@@ -126,6 +126,7 @@ sealed class BackupLoop(
         // Collect the result of the full backup before listing the backups. A listing that was taken before the full
         // backup finished would trigger another full backup.
         await CompleteFullAsync();
+        var previous = cachedCatalog;
         var content = await ListAsync(member, now, stopping);
         state.Observe(member, content, now);
         var next = Decide(content, member, now);
@@ -138,6 +139,13 @@ sealed class BackupLoop(
         await RankAsync(member, stopping);
         if (!AgentRanking.ShouldTakeBackup(rank, Uptime - due?.Since, next))
             return false;
+        // Another agent may have started a new history since the cached listing. A backup that extends the previous
+        // history could not be told from the writes of a reverted disk.
+        if (next is not NextBackup.Nothing && ReferenceEquals(content, previous))
+        {
+            cachedCatalog = null;
+            return false;
+        }
         var took = await TakeBackupAsync(next, newest, stopping);
         await CleanUpAsync(member.DirectoryPath, stopping);
         return took;

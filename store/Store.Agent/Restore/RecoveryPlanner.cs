@@ -167,9 +167,16 @@ public static class RecoveryPlanner
                     )
                 )
             )
+            // The timeline can skip an intact backup, because it orders the points of concurrent agents by revision.
+            .Where(backup => backup.History != plan.Chain[0].History || !IsRestorable(backups, backup))
             .MinBy(backup => backup.From);
-        return stranded is null
-            ? null
+        return stranded is null ? null
+            : IsRestorable(backups, stranded)
+                ? new(
+                    BackupFailure.NotRecoverable,
+                    $"backup {stranded.Id} has a later time, but belongs to another history, whose writes the cluster may"
+                        + $" have discarded; to restore it, specify revision {stranded.To}"
+                )
             : new(
                 BackupFailure.Damaged,
                 $"newer backups exist but cannot be restored: the backups of revisions {plan.Until + 1} to"
@@ -177,6 +184,14 @@ public static class RecoveryPlanner
                     + $" objects from the bucket's version history or from a copy of the backup location"
             );
     }
+
+    static bool IsRestorable(List<Manifest> backups, Manifest backup) =>
+        RecoveryPlan.Find(
+            [.. backups.Where(other => other.History == backup.History)],
+            new RecoveryTarget.Revision(backup.To),
+            out _
+        )
+            is not null;
 
     static string TimestampOf(DateTimeOffset time) => BackupName.TimestampOf(BackupName.NewId(time, 0));
 

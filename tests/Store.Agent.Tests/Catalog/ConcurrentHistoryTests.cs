@@ -1,6 +1,7 @@
 using Store.Agent.Backups;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
+using Store.Agent.Restore;
 using Xunit;
 using static Store.Agent.Tests.TestManifests;
 
@@ -28,6 +29,42 @@ public sealed class ConcurrentHistoryTests
             Sequence = 2,
         },
     ];
+
+    /// <summary>The backup of a lagging member has a lower revision than another agent's, but a later time.</summary>
+    [Fact]
+    public void Overlapping_backups_of_one_history_are_not_reported_as_a_gap()
+    {
+        const double Second = 1.0 / 3600;
+        Manifest[] backups =
+        [
+            Full(10, at: 0),
+            Incremental(10, 20, at: 1),
+            Incremental(10, 40, at: 1 + Second),
+            Incremental(20, 30, at: 1 + 2.5 * Second),
+        ];
+        var target = new RecoveryTarget.Time(backups[2].Time.AddMilliseconds(500));
+        Assert.Equal(20, RecoveryPlanner.Find(new(backups, []), cluster: null, target).Until);
+    }
+
+    /// <summary>Times cannot tell an agent that extended a superseded history from a reverted disk.</summary>
+    [Fact]
+    public void A_later_backup_of_a_superseded_history_is_offered_by_its_revision()
+    {
+        Manifest[] backups =
+        [
+            Full(10, at: 0),
+            Full(30, at: 2) with
+            {
+                History = "next",
+                Sequence = 1,
+            },
+            Incremental(10, 50, at: 4),
+        ];
+        var failure = Assert.Throws<BackupException>(() =>
+            RecoveryPlanner.Find(new(backups, []), cluster: null, new RecoveryTarget.Latest())
+        );
+        Assert.Matches("another history.*revision 50.*revision 30$", failure.Message);
+    }
 
     [Theory]
     [InlineData(0.5, 10)]
