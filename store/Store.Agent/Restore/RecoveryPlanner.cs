@@ -174,8 +174,8 @@ public static class RecoveryPlanner
             : IsRestorable(backups, stranded)
                 ? new(
                     BackupFailure.NotRecoverable,
-                    $"backup {stranded.Id} has a later time, but belongs to another history, whose writes the cluster may"
-                        + $" have discarded; to restore it, specify revision {stranded.To}"
+                    $"backup {stranded.Id} has a later time, but belongs to another history, whose writes the cluster"
+                        + $" may have discarded; to restore it, specify revision {stranded.To}"
                 )
             : new(
                 BackupFailure.Damaged,
