@@ -140,7 +140,7 @@ sealed class BackupLoop(
         if (!AgentRanking.ShouldTakeBackup(rank, Uptime - due?.Since, next))
             return false;
         // Another agent may have started a new history since the cached listing. A backup that extends the previous
-        // history could not be told from the writes of a reverted disk.
+        // history could not be distinguished from the writes of a reverted disk.
         if (next is not NextBackup.Nothing && ReferenceEquals(content, previous))
         {
             cachedCatalog = null;

@@ -46,7 +46,7 @@ public sealed class ConcurrentHistoryTests
         Assert.Equal(20, RecoveryPlanner.Find(new(backups, []), cluster: null, target).Until);
     }
 
-    /// <summary>Times cannot tell an agent that extended a superseded history from a reverted disk.</summary>
+    /// <summary>Times cannot distinguish an agent that extended a superseded history from a reverted disk.</summary>
     [Fact]
     public void A_later_backup_of_a_superseded_history_is_offered_by_its_revision()
     {
