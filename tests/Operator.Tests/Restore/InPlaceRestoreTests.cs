@@ -15,6 +15,12 @@ namespace Operator.Tests;
 /// </summary>
 public sealed class InPlaceRestoreTests
 {
+    static readonly StoreRestoreSpec Confirmed = new()
+    {
+        ClusterRef = new() { Name = Scenario.Cluster },
+        Confirm = "orders@incarnation=1",
+    };
+
     static readonly RestoreSpec Source = new()
     {
         From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "backups" } },
@@ -142,14 +148,7 @@ public sealed class InPlaceRestoreTests
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.Apply(Scenario.Cluster, simulation.Cluster(Scenario.Cluster).Spec with { Paused = true });
-        simulation.Restore(
-            "back",
-            new StoreRestoreSpec
-            {
-                ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@incarnation=1",
-            }
-        );
+        simulation.Restore("back", Confirmed);
         simulation.RunUntilRestore("back", StoreRestoreStatus.Pending);
         simulation.Delete("storeclusters", Scenario.Cluster);
         simulation.Safety.RecordDeletion();
@@ -283,14 +282,7 @@ public sealed class InPlaceRestoreTests
             RetentionPolicy = new RetentionPolicySpec { WhenScaled = RetentionPolicySpec.Retain },
         };
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1) with { Storage = kept });
-        simulation.Restore(
-            "back",
-            new StoreRestoreSpec
-            {
-                ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@incarnation=1",
-            }
-        );
+        simulation.Restore("back", Confirmed);
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
         simulation.RunUntilSettled(Scenario.Cluster);
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -382,18 +374,8 @@ public sealed class InPlaceRestoreTests
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
-        simulation.Restore(
-            "back",
-            new StoreRestoreSpec
-            {
-                ClusterRef = new() { Name = Scenario.Cluster },
-                From = new()
-                {
-                    S3 = new() { Bucket = "backups", Prefix = "typo" },
-                },
-                Confirm = "orders@incarnation=1",
-            }
-        );
+        var typo = new S3TargetSpec { Bucket = "backups", Prefix = "typo" };
+        simulation.Restore("back", Confirmed with { From = new() { S3 = typo } });
         simulation.RunUntilRestore("back", StoreRestoreStatus.Failed);
         simulation.RunUntilSettled(Scenario.Cluster);
 
@@ -407,15 +389,7 @@ public sealed class InPlaceRestoreTests
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
-        simulation.Restore(
-            "back",
-            new StoreRestoreSpec
-            {
-                ClusterRef = new() { Name = Scenario.Cluster },
-                SkipSourceCheck = true,
-                Confirm = "orders@incarnation=1",
-            }
-        );
+        simulation.Restore("back", Confirmed with { SkipSourceCheck = true });
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
         Assert.Single(simulation.Table.List("pods"));
     }
@@ -428,14 +402,7 @@ public sealed class InPlaceRestoreTests
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
-        simulation.Restore(
-            "back",
-            new StoreRestoreSpec
-            {
-                ClusterRef = new() { Name = Scenario.Cluster },
-                Confirm = "orders@incarnation=1",
-            }
-        );
+        simulation.Restore("back", Confirmed);
         simulation.RunUntil(
             () => HasReachedStage(simulation, stage),
             TimeSpan.FromMinutes(5),
