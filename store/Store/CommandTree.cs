@@ -35,8 +35,7 @@ static class CommandTree
         ["undelete"] = "restore",
         ["backup"] = "agent",
         ["repair"] = "salvage",
-        ["erase"] = "standby erase-history",
-        ["erase-history"] = "standby erase-history",
+        ["erase"] = "erase-history",
         ["promote"] = "standby promote",
         ["switchover"] = "standby promote",
         ["failover"] = "standby promote",
@@ -104,5 +103,5 @@ static class CommandTree
         return version;
     }
 
-    static string UsageLine(string name, string description) => $"  store {name, -14}{description}\n";
+    static string UsageLine(string name, string description) => $"  store {name, -15}{description}\n";
 }

@@ -12,7 +12,7 @@ using Store.Rpc.Json;
 namespace Store.Cli.Invocations;
 
 /// <summary>The arguments, connection and output of one invocation of a command that calls a member.</summary>
-public abstract record Invocation(ParseResult Parsed, MemberConnection Connection)
+public record Invocation(ParseResult Parsed, MemberConnection Connection)
 {
     public TextWriter Out => Parsed.InvocationConfiguration.Output;
 
@@ -44,6 +44,13 @@ public abstract record Invocation(ParseResult Parsed, MemberConnection Connectio
 
     /// <inheritdoc cref="UserInput.Confirm"/>
     public bool Confirm(string question) => UserInput.Confirm(Parsed, question);
+
+    /// <summary>Reports that the user has not confirmed, and returns the exit code.</summary>
+    public int Decline()
+    {
+        Out.WriteLine("Nothing was changed.");
+        return 1;
+    }
 
     /// <summary>Prints a message in the gateway's JSON encoding.</summary>
     public void WriteJson(IMessage message)

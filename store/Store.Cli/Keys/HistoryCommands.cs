@@ -27,6 +27,7 @@ public static class HistoryCommands
             ShowCommand.Create(),
             RestoreKeysCommand.Create(),
             RevertCommand.Create(),
+            EraseHistoryCommand.Create(),
         ];
 
     /// <summary>

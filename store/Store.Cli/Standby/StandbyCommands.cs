@@ -24,7 +24,6 @@ public static class StandbyCommands
             CancelCommand.Create(),
             LostWritesCommand.Create(),
             RejoinCommand.Create(),
-            EraseHistoryCommand.Create(),
             DetachCommand.Create(),
         };
 

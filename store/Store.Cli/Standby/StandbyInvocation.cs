@@ -9,11 +9,4 @@ namespace Store.Cli.Standby;
 sealed record StandbyInvocation(ParseResult Parsed, MemberConnection Connection) : Invocation(Parsed, Connection)
 {
     public LinkClient Link => field ??= new(this, tenant: "");
-
-    /// <summary>Reports that the user has not confirmed, and returns the exit code.</summary>
-    public int Decline()
-    {
-        Out.WriteLine("Nothing was changed.");
-        return 1;
-    }
 }

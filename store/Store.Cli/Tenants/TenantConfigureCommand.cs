@@ -45,10 +45,7 @@ static class TenantConfigureCommand
         if (run.Parsed.GetNumber(MaxSourceRevision) is { } revision)
             change.MaxSourceRevision = revision;
         if (change is { HasRoleTenants: true, RoleTenants: false } && !await ConfirmDisablingAsync(run))
-        {
-            await run.Out.WriteLineAsync("Nothing was changed.");
-            return 1;
-        }
+            return run.Decline();
         if (change.CalculateSize() > 0)
             await run.CallAsync((tenants, options) => tenants.ConfigureAsync(new() { Settings = change }, options));
         var list = await run.CallAsync((tenants, options) => tenants.ListAsync(new() { Limit = 1 }, options));

@@ -70,10 +70,7 @@ static class TenantImportCommand
         var upload = new TenantUpload(run, start, content);
         await (existing is null ? CreateAsync(run, upload) : upload.CheckAsync());
         if (hasKeys && !run.Confirm($"Delete the existing keys of tenant {TenantFormat.Name(existing!)}?"))
-        {
-            await run.Out.WriteLineAsync("Nothing was changed.");
-            return 1;
-        }
+            return run.Decline();
         try
         {
             await ReportAsync(run, await upload.RunAsync(), content, isNew: existing is null);

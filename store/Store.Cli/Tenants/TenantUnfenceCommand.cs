@@ -36,10 +36,7 @@ static class TenantUnfenceCommand
         var risk = isInterrupted ? "this copy may be incomplete, and another" : "another";
         await run.Error.WriteLineAsync($"warning: {risk} cluster may be serving tenant {name}");
         if (!run.Confirm("Serve it in this cluster again?"))
-        {
-            await run.Out.WriteLineAsync("Nothing was changed.");
-            return 1;
-        }
+            return run.Decline();
         await links.PromoteAsync(new() { Force = true });
         return run.Report(await run.GetAsync(), $"Tenant {name} is active again.");
     }

@@ -27,7 +27,7 @@ public sealed class EraseHistoryTests
         await EtcdctlAsync(cluster, "defrag", "--cluster");
         Assert.All(cluster.Members, member => Assert.True(HasSecretOnDisk(member)));
 
-        Run(cluster[0], "standby erase-history --yes").Succeeded();
+        Run(cluster[0], "erase-history --yes").Succeeded();
 
         Assert.DoesNotContain(Secret, Run(cluster[0], "history key").ToString(), StringComparison.Ordinal);
         Assert.NotEqual(0, Run(cluster[0], "show key --at=2").ExitCode);
@@ -44,11 +44,11 @@ public sealed class EraseHistoryTests
         var leaked = await shop.PutAsync("key", Secret);
         var rotated = await shop.PutAsync("key", "rotated");
         await shop.PutAsync("key", "later");
-        var erase = $"standby erase-history --yes --before={rotated}";
+        var erase = $"erase-history --yes --before={rotated}";
 
-        Assert.NotEqual(0, Run(shop, erase).ExitCode);
-        Assert.NotEqual(0, Run(cluster.Root, $"standby erase-history --yes --before={rotated + 100}").ExitCode);
-        Assert.NotEqual(0, Run(cluster.Root, "standby erase-history --yes --before=0").ExitCode);
+        Assert.Contains("requires the root role", Run(shop, erase).Error, StringComparison.Ordinal);
+        Assert.NotEqual(0, Run(cluster.Root, $"erase-history --yes --before={rotated + 100}").ExitCode);
+        Assert.NotEqual(0, Run(cluster.Root, "erase-history --yes --before=0").ExitCode);
         Assert.Equal(Secret, await shop.GetAsync("key", leaked));
         Run(cluster.Root, erase).Succeeded();
 

@@ -70,7 +70,7 @@ public sealed class SiteCopyTests
         sites.Partition();
         for (var i = 0; i < 60; i++)
             await a.Root.PutAsync($"key{i}", Value);
-        await a.RunAsync("erase-history --yes");
+        (await a.TryEraseHistoryAsync()).Succeeded();
         a.Proxies[0].BytesPerSecond = bytesPerSecond;
         sites.Heal();
         await b.UntilAsync(status => status.Cluster is { Link.Copy.IsStaged: true, Progress.CopiedBytes: > 0 });

@@ -187,7 +187,7 @@ public sealed class SiteRepairTests
         await a.StartAsync("--site-startup-timeout=0s");
         await a.Root.PutAsync("other");
         await a.Root.PutAsync("other");
-        await a.RunAsync("erase-history --yes");
+        (await a.TryEraseHistoryAsync()).Succeeded();
 
         sites.Heal();
 

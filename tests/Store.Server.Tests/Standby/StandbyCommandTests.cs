@@ -72,7 +72,7 @@ public sealed class StandbyCommandTests
         await b.RunAsync("promote --force --yes");
         await a.Root.PutAsync("/registry/secrets/shop/db", "overwritten");
         await a.Root.PutAsync("/registry/secrets/shop/db", Secret);
-        await a.RunAsync("erase-history --yes");
+        (await a.TryEraseHistoryAsync()).Succeeded();
 
         Assert.Matches("has no lost writes", await a.FailAsync("lost-writes"));
         sites.Heal();
@@ -138,7 +138,7 @@ public sealed class StandbyCommandTests
         await using var sites = await SiteGroup.StartAsync();
         var (a, b) = sites;
         Assert.Matches("this cluster is the primary", await a.FailAsync("rejoin --yes"));
-        Assert.Matches("^store standby: [^(]*this cluster is a standby", await b.FailAsync("erase-history --yes"));
+        Assert.Matches("^store erase-history: [^(]*this cluster is a standby", (await b.TryEraseHistoryAsync()).Error);
         Assert.Matches("A switchover is possible", await b.RunAsync("promote --dry-run"));
 
         // A switchover takes several round trips, so the link is cut before it can complete.

@@ -92,13 +92,13 @@ public sealed class LoopbackSite : IAsyncDisposable
 
     /// <summary>Runs <c>store standby</c> as root.</summary>
     public Task<ShellResult> TryAsync(string arguments, string? input = null) =>
-        Shell.RunAsync(
-            Member.Program,
-            ["standby", .. arguments.Split(' '), .. Root.Flags],
-            environment: null,
-            Wait.DefaultTimeout,
-            input
-        );
+        StoreAsync($"standby {arguments}", input);
+
+    /// <summary>Runs <c>store erase-history</c> as root.</summary>
+    public Task<ShellResult> TryEraseHistoryAsync() => StoreAsync("erase-history --yes", input: null);
+
+    Task<ShellResult> StoreAsync(string line, string? input) =>
+        Shell.RunAsync(Member.Program, [.. line.Split(' '), .. Root.Flags], null, Wait.DefaultTimeout, input);
 
     /// <summary>Runs a <c>store standby</c> command that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(string arguments, string? input = null) =>

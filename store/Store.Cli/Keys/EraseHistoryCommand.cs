@@ -1,17 +1,21 @@
 using System.CommandLine;
 using System.Globalization;
+using Grpc.Core;
+using Store.Cli.Connections;
+using Store.Cli.Invocations;
+using Store.Cli.Links;
 using Store.Cli.Options;
 using Store.Protocol;
 
-namespace Store.Cli.Standby;
+namespace Store.Cli.Keys;
 
-/// <summary>Implements <c>store standby erase-history</c>.</summary>
+/// <summary>Implements <c>store erase-history</c>.</summary>
 static class EraseHistoryCommand
 {
     const string Description = """
-        Erase the history of all keys, for example after a secret has leaked. It also works without a standby.
+        Erase the history of all keys, for example after a secret has leaked.
 
-        Overwrite or delete the secret first. Afterward, run 'etcdctl defrag --cluster' at every site.
+        Overwrite or delete the secret first. Afterward, run 'etcdctl defrag --cluster'. This requires the root role.
         Standbys erase their history too, and one that is behind copies the primary again. Erased revisions that no
         backup contains yet can never be restored.
         Backups and snapshots keep earlier values, and so does the WAL until it is truncated. Always rotate the secret.
@@ -23,22 +27,34 @@ static class EraseHistoryCommand
         "Erase only the history before this revision, such as the one that overwrote the secret."
     );
 
-    public static Command Create() =>
-        new Command("erase-history", Description).WithStandbyAction(RunAsync, Before, Vocabulary.Yes);
-
-    static async Task<int> RunAsync(StandbyInvocation run)
+    public static Command Create()
     {
+        var command = new Command("erase-history", Description);
+        command.WithOptions([Before, Vocabulary.Yes, Vocabulary.Output, .. ConnectionOptions.All]);
+        command.SetAction(parsed =>
+            ClientCommand.RunAsync(parsed, connection => RunAsync(new(parsed, connection)), Explain)
+        );
+        return command;
+    }
+
+    static async Task<int> RunAsync(Invocation run)
+    {
+        // Reject an invalid format before anything is changed.
+        _ = run.IsJson;
         var revision = ReadRevision(run.Parsed.GetValue(Before));
         var history = revision == 0 ? "history" : $"history before revision {revision}";
         if (!run.Confirm($"All keys of all tenants are compacted, and their {history} is lost. Continue?"))
             return run.Decline();
         return run.Report(
-            await run.Link.EraseHistoryAsync(revision),
+            await new LinkClient(run, tenant: "").EraseHistoryAsync(revision),
             $"Erased the {history}. To remove it from the database files, run 'etcdctl defrag --cluster'.",
-            "Do the same at each standby once it has caught up.",
+            "Defragment each standby too, once it has caught up.",
             "Backups, snapshots and the WAL still contain earlier values."
         );
     }
+
+    static string? Explain(StatusCode? code) =>
+        code == StatusCode.PermissionDenied ? "permission denied: erasing the history requires the root role" : null;
 
     static long ReadRevision(string? text)
     {
