@@ -18,6 +18,12 @@ sealed class OwnerLinks(HistoryReader reader, List<FoundChange> changes, long[] 
     const int MaxOwners = 4,
         MaxDepth = 16;
 
+    /// <summary>
+    /// The garbage collector can miss the deletion of a CRD's objects, and then notices it only when it refreshes its
+    /// resource types, which it does every 30 s.
+    /// </summary>
+    const long DefinitionDelayMs = 90_000;
+
     readonly List<DeletedObject> objects = [];
     readonly Dictionary<(ByteString Prefix, Guid Uid), DeletedObject> byUid = [];
     int next = changes.Exists(change => change.Deletion is not null) ? changes.Count - 1 : -1;
@@ -111,7 +117,8 @@ sealed class OwnerLinks(HistoryReader reader, List<FoundChange> changes, long[] 
                 foreach (var scope in (string[])[deleted.Scope, ""])
                     if (
                         latest.TryGetValue((directory.Prefix, scope), out var owner)
-                        && deleted.TimeMs - owner.TimeMs <= ActivityPage.GapMs
+                        && deleted.TimeMs - owner.TimeMs
+                            <= (owner.Cause.Resource.IsContainer ? DefinitionDelayMs : ActivityPage.GapMs)
                     )
                     {
                         deleted.Cause = owner.Cause;

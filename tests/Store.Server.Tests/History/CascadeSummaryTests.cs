@@ -1,3 +1,4 @@
+using Store.History.Activity;
 using Store.Protocol.History;
 using Store.State.History;
 using Xunit;
@@ -31,6 +32,8 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
         await client.RemoveAsync("/a/clusterroles/other");
         await client.RemoveAsync(ApiService);
         await client.RemoveAsync("/a/configmaps/", isPrefix: true);
+        // The garbage collector is late. The times of revisions follow the monotonic clock, which cannot be set.
+        await Task.Delay(TimeSpan.FromMilliseconds(ActivityPage.GapMs + 2_000), Token);
         await client.RemoveAsync("/a/secrets/y/a");
 
         var groups = await GroupsAsync(client, deletionsOnly: true);

@@ -68,11 +68,11 @@ function detailsOf(group) {
     || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
 }
 
-/** A restore includes the dependents of the causes. The members are added, because some only appear to be related. */
+/** Selects only the causes. The restore finds their dependents, and leaves out members that only appear to be one. */
 function restoreObjects(group, undo) {
-  const { prefix, namespace, causes = [], members = [], restore_revision: revision } = group;
+  const { prefix, namespace, causes = [], restore_revision: revision } = group;
   const selection = causes.length > 0 && {
-    keys: [...new Set([...causes, ...members].map(({ key }) => key))],
+    keys: causes.map(({ key }) => key),
     names: causes.map(({ resource, name }) => `${resource}/${name}`),
   };
   const title = isNamespaceDeletion(group) ? `Restore namespace ${namespace}` : 'Restore deleted objects';
