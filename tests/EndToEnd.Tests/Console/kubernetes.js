@@ -1,6 +1,7 @@
-// An administrator has deleted the namespace "market", and restores it through `store console`. The namespace had the
-// Deployment "web" and the ConfigMap "prices". The Deployment "old" in the namespace "kiosk" was deleted too, and so
-// was a CRD whose object owned a Secret. The ConfigMap "flags" in "legacy" was deleted before the migration from etcd.
+// An administrator has deleted the namespace "market", and restores it through `store console`. The namespace had a
+// bound volume, and a Helm release with the Deployment "web" and the ConfigMap "prices". The Deployment "old" in the
+// namespace "kiosk" was deleted too, and so was a CRD whose object owned a Secret. The ConfigMap "flags" in "legacy"
+// was deleted before the migration from etcd.
 // The third argument is the link that the command printed.
 'use strict';
 const assert = require('node:assert');

@@ -109,7 +109,7 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
     [Fact]
     public async Task The_deletion_of_a_volume_or_PVC_that_is_in_use_is_canceled()
     {
-        var before = await CreateVolumeAsync("used");
+        var before = await cluster.CreateVolumeAsync("default", "used");
         var uids = await UidsAsync();
         await cluster.RunAsync(
             "kubectl delete pv/used pvc/used --wait=false;"
@@ -140,7 +140,7 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
     [Fact]
     public async Task A_volume_that_was_removed_by_force_is_bound_to_its_PVC_again()
     {
-        await CreateVolumeAsync("forced");
+        await cluster.CreateVolumeAsync("default", "forced");
         await cluster.RunAsync(
             """kubectl delete pv forced --wait=false; kubectl patch pv forced -p '{"metadata":{"finalizers":null}}'"""
         );
@@ -149,19 +149,5 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
         await cluster.RestoreAsync("--resource pv/forced --yes");
 
         await cluster.UntilAsync("kubectl wait --for=jsonpath='{.status.phase}'=Bound pv/forced pvc/forced");
-    }
-
-    /// <summary>Returns a revision at which the volume is in use.</summary>
-    async Task<long> CreateVolumeAsync(string name)
-    {
-        await cluster.UntilAsync(
-            "kubectl apply -f -",
-            UndoManifests.VolumeInUse.Replace("NAME", name, StringComparison.Ordinal)
-        );
-        await cluster.UntilAsync(
-            $"kubectl wait --for=jsonpath='{{.status.phase}}'=Bound pv/{name} pvc/{name};"
-                + $" kubectl wait --for=condition=PodScheduled pod/{name}"
-        );
-        return await cluster.RevisionAsync();
     }
 }

@@ -377,12 +377,9 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
             $"kubectl create namespace kiosk; kubectl -n kiosk create deployment old --image={cluster.Image}"
                 + " --replicas=0; kubectl -n kiosk delete deployment old"
         );
-        await cluster.RunAsync(
-            "kubectl create namespace market; kubectl -n market create configmap prices --from-literal=apple=3;"
-                + " kubectl -n market create secret generic bank --from-literal=pin=1234;"
-                + $" kubectl -n market create deployment web --image={cluster.Image};"
-                + " kubectl -n market expose deployment web --port=80; kubectl delete namespace market"
-        );
+        await InstallChartAsync("market", price: 1);
+        await cluster.CreateVolumeAsync("market", "stock");
+        await cluster.RunAsync("kubectl delete namespace market");
         await cluster.CreateCrdAsync("fair.example");
         await cluster.AwaitCollectorAsync("fair.example");
         var offer = await cluster.CreateAsync(UndoManifests.Object("fair.example/v1", "Offer", "kiosk", "monday"));
@@ -399,8 +396,11 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
 
         await BrowserStory.RunAsync("kubernetes.js", member, console.Link.AbsoluteUri);
 
-        const string Data = "kubectl -n market get configmap/prices secret/bank -o jsonpath='{.items[*].data.*}'";
-        Assert.Equal("3 MTIzNA==", (await cluster.RunAsync(Data)).Trim());
+        const string Data =
+            "kubectl -n market get configmap/prices secret/bank -o jsonpath='{.items[*].data.apple}{.items[*].data.pin}'";
+        Assert.Equal("1MQ==", (await cluster.RunAsync(Data)).Trim());
+        await cluster.UntilAsync("kubectl -n market wait --for=jsonpath='{.status.phase}'=Bound pv/stock pvc/stock");
+        await InstallChartAsync("market", price: 2);
         await cluster.RunAsync(
             "kubectl -n kiosk get deployment/old secret/voucher; kubectl -n legacy get configmap flags"
         );
@@ -420,19 +420,24 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
     /// </summary>
     async Task DeployAsync(int price)
     {
-        var chart = Path.Combine(cluster.Store.DirectoryPath, "chart");
-        await cluster.RunAsync(
-            $"mkdir -p {chart}/templates; cat > {chart}/templates/all.yaml; printf 'apiVersion: v2\\nname:"
-                + $" shop\\nversion: 1.0.0' > {chart}/Chart.yaml; helm -n shop upgrade --install shop {chart} --set"
-                + $" price={price},image={cluster.Image}",
-            UndoManifests.Chart
-        );
+        await InstallChartAsync("shop", price);
         await cluster.RunAsync("kubectl -n shop apply -f -", ConfigMap("client-side", price));
         await cluster.UntilAsync(
             "kubectl -n shop apply --server-side --field-manager kustomize-controller -f -",
             Offer("shop.example", price)
         );
         await cluster.UntilAsync("kubectl -n shop rollout status deployment/web --timeout=10s");
+    }
+
+    async Task InstallChartAsync(string space, int price)
+    {
+        var chart = Path.Combine(cluster.Store.DirectoryPath, "chart");
+        await cluster.RunAsync(
+            $"mkdir -p {chart}/templates; cat > {chart}/templates/all.yaml; printf 'apiVersion: v2\\nname:"
+                + $" shop\\nversion: 1.0.0' > {chart}/Chart.yaml; helm -n {space} upgrade --install shop {chart}"
+                + $" --create-namespace --set price={price},image={cluster.Image}",
+            UndoManifests.Chart
+        );
     }
 
     /// <param name="beforeRestore">Runs after the deletion, and receives the current revision.</param>

@@ -100,6 +100,18 @@ public sealed class UndoCluster : IAsyncLifetime
         await RunAsync($"kubectl delete offers.{group} probe --cascade=foreground --timeout=3m");
     }
 
+    /// <summary>Creates a volume with a PVC and a pod, and returns a revision at which the volume is in use.</summary>
+    public async Task<long> CreateVolumeAsync(string space, string name)
+    {
+        var manifests = UndoManifests.VolumeInUse.Replace("NAME", name, StringComparison.Ordinal);
+        await UntilAsync($"kubectl -n {space} apply -f -", manifests);
+        await UntilAsync(
+            $"kubectl -n {space} wait --for=jsonpath='{{.status.phase}}'=Bound pv/{name} pvc/{name};"
+                + $" kubectl -n {space} wait --for=condition=PodScheduled pod/{name}"
+        );
+        return await RevisionAsync();
+    }
+
     public async Task<JsonNode> CreateAsync(JsonNode manifest) =>
         JsonNode.Parse(await RunAsync("kubectl create -o json -f -", manifest.ToJsonString()))!;
 
