@@ -12,7 +12,7 @@ static class Adoptions
     public static IEnumerable<PlannedObject> Plan(ICollection<PlannedObject> plan, IEnumerable<PlannedObject> survivors)
     {
         var restored = new OwnerIndex();
-        foreach (var each in plan.Where(each => each.Action is ObjectAction.Create or ObjectAction.Finish))
+        foreach (var each in plan.Where(each => each.IsCreation || each.Action == ObjectAction.Finish))
             restored.Add(each.Key, ObjectMetadata.Read(each.Restored!)?.Uid);
         foreach (var survivor in survivors.Where(each => each.Action == ObjectAction.Exists))
             if (restored.OwnerOf(survivor.Key, ObjectMetadata.Read(survivor.Restored!)) is { } owner)

@@ -67,6 +67,24 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
     }
 
     [Fact]
+    public async Task An_object_that_outlived_an_encrypted_owner_is_adopted_by_it_again()
+    {
+        const string Owners = "kubectl -n kin get configmap child -o jsonpath='{.metadata.ownerReferences[*].name}'";
+        await cluster.RunAsync("kubectl create namespace kin");
+        var root = await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "kin", "root"));
+        var parent = await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "kin", "parent", root));
+        var other = await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "kin", "other"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "kin", "child", parent, other));
+        await cluster.RunAsync("kubectl -n kin delete configmap root");
+        await cluster.UntilAsync($"[[ $({Owners}) == other ]]");
+        await cluster.CompactAsync();
+
+        await cluster.RestoreAsync("-n kin --resource cm/root --yes");
+
+        Assert.Equal("parent other", await cluster.RunAsync(Owners));
+    }
+
+    [Fact]
     public async Task Names_resolve_as_in_kubectl_and_a_selector_must_match_something()
     {
         await cluster.RunAsync(
