@@ -19,20 +19,7 @@ static class OmittedObjects
     public static bool IsRuntimeState(KubernetesKey key, ByteString value) =>
         key.Resource.Directory switch
         {
-            "certificatesigningrequests"
-            or "csinodes"
-            or "csistoragecapacities"
-            or "events"
-            or "ipaddresses"
-            or "leasecandidates"
-            or "leases"
-            or "masterleases"
-            or "peerserverleases"
-            or "podcertificaterequests"
-            or "ranges"
-            or "resourceslices"
-            or "storageversions"
-            or "volumeattachments" => true,
+            _ when key.Resource.IsRecord => true,
             "configmaps" when key.Name == "kube-root-ca.crt" => true,
             // Users also create these, so the plan must list those that it cannot read.
             "pods" or "services/endpoints" when KubernetesObject.IsEncrypted(value) => false,

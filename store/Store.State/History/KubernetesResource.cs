@@ -72,29 +72,30 @@ public sealed record KubernetesResource(string? Group, string Plural, string Dir
     /// <summary>Whether deleting an object deletes others that do not name it as their owner.</summary>
     public bool IsContainer => Directory is "namespaces" or Definitions;
 
+    /// <summary>Whether every object of the type only records a past event or a current allocation.</summary>
+    public bool IsRecord =>
+        IsHeartbeat
+        || Directory
+            is "certificatesigningrequests"
+                or "csinodes"
+                or "csistoragecapacities"
+                or "ipaddresses"
+                or "podcertificaterequests"
+                or "resourceslices"
+                or "storageversions"
+                or "volumeattachments";
+
     /// <summary>
     /// Whether the objects describe transient runtime state. For example, an old pod refers to a node and an IP address
     /// that may have been reassigned. Kubernetes recreates these objects from their owners.
     /// </summary>
     public bool IsEphemeral =>
-        Directory
-            is "endpointslices"
-                or "events"
-                or "ipaddresses"
-                or "leases"
-                or "masterleases"
-                or "peerserverleases"
-                or "pods"
-                or "ranges"
-                or "replicasets"
-                or "services/endpoints";
+        IsRecord || Directory is "endpointslices" or "pods" or "replicasets" or "services/endpoints";
 
     /// <summary>
     /// Whether controllers delete these objects in normal operation, so that a deletion is not notable.
     /// </summary>
-    public bool IsDeletedRoutinely =>
-        IsEphemeral
-        || Directory is "certificatesigningrequests" or "controllerrevisions" or "jobs" or "volumeattachments";
+    public bool IsDeletedRoutinely => IsEphemeral || Directory is "controllerrevisions" or "jobs";
 
     /// <summary>Whether Kubernetes writes these objects continuously, without any action by a user.</summary>
     public bool IsHeartbeat =>

@@ -99,6 +99,16 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
         Assert.Equal((2, 0), (buckets.Sum(each => each.Writes), buckets.Sum(each => each.Deletions)));
     }
 
+    [Fact]
+    public async Task A_deletion_that_a_restore_would_omit_is_not_offered_for_one()
+    {
+        var client = await member.Cluster.CreateTenantAsync("detached");
+        await client.PutAsync("/a/volumeattachments/csi-1", Stored("storage.k8s.io/v1", 1));
+        await client.RemoveAsync("/a/volumeattachments/csi-1");
+
+        Assert.Empty(await GroupsAsync(client, deletionsOnly: true));
+    }
+
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static string Describe(ChangeGroup group) =>
