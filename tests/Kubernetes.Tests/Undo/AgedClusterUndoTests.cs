@@ -37,9 +37,7 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
             var offer = await cluster.CreateAsync(UndoManifests.Object("mall.example/v1", "Offer", "mall", name));
             await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "mall", name, offer));
         }
-        await cluster.RunAsync(
-            "kubectl delete crd offers.mall.example; kubectl -n mall wait --for=delete secret/a secret/b --timeout=3m"
-        );
+        await cluster.DeleteCrdAsync("mall.example", "-n mall secret/a secret/b");
         var summary = (await cluster.RunAsync("store history --summary --deleted")).Split('\n');
         var line = Array.FindIndex(summary, each =>
             each.Contains("offers.mall.example deleted: 6 deleted", StringComparison.Ordinal)

@@ -375,7 +375,7 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
     {
         await cluster.RunAsync(
             $"kubectl create namespace kiosk; kubectl -n kiosk create deployment old --image={cluster.Image}"
-                + " --replicas=0; kubectl -n kiosk delete deployment old"
+                + " --replicas=0; kubectl -n kiosk rollout status deployment/old; kubectl -n kiosk delete deployment old"
         );
         await InstallChartAsync("market", price: 1);
         await cluster.CreateVolumeAsync("market", "stock");
@@ -384,9 +384,7 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
         await cluster.AwaitCollectorAsync("fair.example");
         var offer = await cluster.CreateAsync(UndoManifests.Object("fair.example/v1", "Offer", "kiosk", "monday"));
         await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "kiosk", "voucher", offer));
-        await cluster.RunAsync(
-            "kubectl delete crd offers.fair.example; kubectl -n kiosk wait --for=delete secret/voucher --timeout=3m"
-        );
+        await cluster.DeleteCrdAsync("fair.example", "-n kiosk secret/voucher");
         await cluster.CompactAsync();
         var member = cluster.Store[0].ClientUrl;
         await using var console = await ConsoleProcess.StartAsync([

@@ -100,6 +100,22 @@ public sealed class UndoCluster : IAsyncLifetime
         await RunAsync($"kubectl delete offers.{group} probe --cascade=foreground --timeout=3m");
     }
 
+    /// <summary>
+    /// Deletes the CRD offers.GROUP, and waits until the dependents are collected. The garbage collector cannot resolve
+    /// an owner whose CRD is gone, so a finalizer keeps the CRD until then.
+    /// </summary>
+    /// <param name="dependents">Arguments of kubectl that select the dependents.</param>
+    public Task<string> DeleteCrdAsync(string group, string dependents) =>
+        RunAsync(
+            $$$"""
+            kubectl patch crd offers.{{{group}}} -p '{"metadata":{"finalizers":["example.com/wait"]}}'
+            kubectl delete crd offers.{{{group}}} --wait=false
+            kubectl wait --for=delete {{{dependents}}} --timeout=3m
+            kubectl patch crd offers.{{{group}}} -p '{"metadata":{"finalizers":null}}'
+            kubectl wait --for=delete crd/offers.{{{group}}} apiservice/v1.{{{group}}} --timeout=1m
+            """
+        );
+
     /// <summary>Creates a volume with a PVC and a pod, and returns a revision at which the volume is in use.</summary>
     public async Task<long> CreateVolumeAsync(string space, string name)
     {
