@@ -379,6 +379,7 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
         );
         await InstallChartAsync("market", price: 1);
         await cluster.CreateVolumeAsync("market", "stock");
+        await cluster.RunAsync("""kubectl patch pv stock -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'""");
         await cluster.RunAsync("kubectl delete namespace market");
         await cluster.CreateCrdAsync("fair.example");
         await cluster.AwaitCollectorAsync("fair.example");
