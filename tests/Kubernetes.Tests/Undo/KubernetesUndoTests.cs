@@ -375,7 +375,8 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
     {
         await cluster.RunAsync(
             $"kubectl create namespace kiosk; kubectl -n kiosk create deployment old --image={cluster.Image}"
-                + " --replicas=0; kubectl -n kiosk rollout status deployment/old; kubectl -n kiosk delete deployment old"
+                + " --replicas=0; kubectl -n kiosk rollout status deployment/old;"
+                + " kubectl -n kiosk delete deployment old"
         );
         await InstallChartAsync("market", price: 1);
         await cluster.CreateVolumeAsync("market", "stock");
@@ -396,7 +397,8 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
         await BrowserStory.RunAsync("kubernetes.js", member, console.Link.AbsoluteUri);
 
         const string Data =
-            "kubectl -n market get configmap/prices secret/bank -o jsonpath='{.items[*].data.apple}{.items[*].data.pin}'";
+            "kubectl -n market get configmap/prices secret/bank"
+            + " -o jsonpath='{.items[*].data.apple}{.items[*].data.pin}'";
         Assert.Equal("1MQ==", (await cluster.RunAsync(Data)).Trim());
         await cluster.UntilAsync("kubectl -n market wait --for=jsonpath='{.status.phase}'=Bound pv/stock pvc/stock");
         await InstallChartAsync("market", price: 2);
