@@ -36,7 +36,7 @@ public sealed class MemberRole(Task started, ILookup<string, string>? urls)
             : [];
 
     /// <summary>Returns whether the member will serve as the primary unless another site has been promoted.</summary>
-    internal bool IsUnconfirmed(StateView view) =>
+    bool IsUnconfirmed(StateView view) =>
         !started.IsCompletedSuccessfully
         && view.Replication.Role == ClusterRole.Primary
         && (urls is not null || view.Replication.Cluster is not null);

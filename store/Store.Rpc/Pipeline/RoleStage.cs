@@ -106,9 +106,12 @@ sealed class RoleStage : RpcStage
         var keyspace = ClusterKeyspace;
         if (keyspace.ServesWrites)
             return StoreError.None;
-        // The state machine checks the other writes, but it cannot know that this member is still starting.
+        // The state machine checks the other writes, but it cannot know that this member is still starting. They wait
+        // in every role, because a member that is promoted while it starts would doubt its own promotion.
         if (!ServesKeys(call))
-            return role.IsUnconfirmed(node.View) && WritesData(call) ? keyspace.Writes : StoreError.None;
+            return !role.Started.IsCompletedSuccessfully && WritesData(call)
+                ? StoreError.ClusterWaiting
+                : StoreError.None;
         var isLocalRead =
             call.Request is RangeRequest { Serializable: true }
             || call.Method.IsServedByLearners(call.Request)

@@ -103,6 +103,22 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    public async Task A_member_is_not_promoted_before_it_has_started()
+    {
+        await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
+        var (_, b) = sites;
+        foreach (var site in sites.All)
+            site.Kill();
+        // The name of another site keeps the member in its startup.
+        b.Member.Environment["STORE_SITE"] = "c";
+        await b.StartAsync();
+
+        Assert.Contains("is waiting for its other sites", await b.FailAsync("promote --force --yes"));
+
+        Assert.Equal(ClusterRole.Standby, (await b.StatusAsync()).Role);
+    }
+
+    [Fact]
     public async Task A_primary_is_detached_only_without_contact_and_its_standby_reports_it()
     {
         await using var sites = await SiteGroup.StartAsync();
