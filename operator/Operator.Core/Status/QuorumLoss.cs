@@ -21,9 +21,12 @@ static class QuorumLoss
         // A member that is being added has no vote yet and may have no volume. A member that is being removed may
         // already have left the member list.
         var other = diagnosis.Members.Count > voters ? diagnosis.Find(diagnosis.Operation?.Member) : null;
-        var lost = diagnosis.Members.Where(member => member != other && IsLost(member, voters)).ToList();
-        if (lost.Count == 0 || voters - lost.Count >= MemberList.Quorum(voters))
-            return null;
+        var members = diagnosis.Members.Where(member => member != other).ToList();
+        var lost = members.Where(member => IsLost(member, voters)).ToList();
+        if (!PreventsQuorum(lost.Count, voters))
+            return PreventsQuorum(lost.Union(members.Where(member => IsRestarting(view, member))).Count(), voters)
+                ? Reported(view)
+                : null;
         var best = Survivors(diagnosis) is [var first, ..]
             ? $"To recover from the data of {first.Name} (see status.survivors) and discard writes that only the other"
                 + $" members had, run {RepairCommand(view)} | kubectl create -f - (the status of the StoreRestore"
@@ -34,6 +37,26 @@ static class QuorumLoss
             + $"{NodeRecoveryAdvice(lost)} {best}"
             + SiteAdvice.AfterQuorumLoss(view.Cluster);
     }
+
+    static bool PreventsQuorum(int lost, int voters) => lost > 0 && voters - lost < MemberList.Quorum(voters);
+
+    /// <summary>
+    /// Returns the loss that the status already reports. Kubernetes recreates deleted pods and PVCs at once, and only
+    /// the new pod can tell whether its volume has data. The loss therefore stands until it does.
+    /// </summary>
+    static string? Reported(ClusterView view) =>
+        view.Status.Repair is not { CompletedAt: null }
+        && Conditions.Find(view.Status.Conditions, ConditionTypes.Available) is { } available
+        && Reasons.FromCondition(available) == Reason.QuorumLost
+            ? available.Message
+            : null;
+
+    static bool IsRestarting(ClusterView view, MemberHealth member) =>
+        member is { Report: null, AccessError: null }
+        && (
+            member.Health.Reason.IsAnyOf(Reason.PodMissing, Reason.PodTerminating)
+            || view.ObservedAt - member.Pod?.Metadata.CreationTimestamp < PodHealth.StuckAfter
+        );
 
     static string LastCopyWarning(Diagnosis diagnosis, List<MemberHealth> lost) =>
         diagnosis.Members.Except(lost).Select(ClaimState.StopBlocker).OfType<string>().FirstOrDefault() is { } risk

@@ -115,6 +115,28 @@ public sealed class ConditionTests
         Assert.Equal("False QuorumLost", StatusAndReason(Deleted(secondsAgo: 20), ConditionTypes.Available));
     }
 
+    [Theory]
+    [InlineData(null, "False QuorumLost")]
+    [InlineData(5, "False QuorumLost")]
+    [InlineData(90, "False NoQuorum")]
+    public void A_quorum_loss_stands_while_a_new_pod_starts_on_a_recreated_PVC(int? podAgeSeconds, string expected)
+    {
+        var world = new World().Bootstrapped(1).NoQuorum();
+        world.Member(1, member => (member.HasClaim, member.HasPod, member.IsResponsive) = (false, false, false));
+        var lost = Report(world);
+
+        world
+            .Status(_ => lost)
+            .Member(1, member =>
+            {
+                member.Starting();
+                (member.HasClaim, member.HasPod) = (true, podAgeSeconds is not null);
+                member.PodAge = TimeSpan.FromSeconds(podAgeSeconds ?? 0);
+            });
+
+        Assert.Equal(expected, StatusAndReason(Report(world), ConditionTypes.Ready));
+    }
+
     [Fact]
     public void A_cluster_is_degraded_until_a_lost_member_has_a_successor()
     {
