@@ -59,6 +59,29 @@ public sealed class EtcdParityTests
         );
     }
 
+    /// <summary>A replaced member gets only this evidence if it cannot reach the others.</summary>
+    [Theory]
+    [InlineData(Product.Etcd)]
+    [InlineData(Product.Store)]
+    public async Task A_member_at_the_address_of_another_logs_an_ID_mismatch(Product product)
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(
+            product,
+            2,
+            Token,
+            null,
+            "--strict-reconfig-check=false"
+        );
+        var alias = cluster[1].PeerUrl.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+
+        await new Cluster.ClusterClient(cluster[0].Channel).MemberAddAsync(
+            new() { PeerURLs = { alias } },
+            cancellationToken: Token
+        );
+
+        await cluster[1].WaitForLogAsync("ignored streaming request; ID mismatch");
+    }
+
     [Theory]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
