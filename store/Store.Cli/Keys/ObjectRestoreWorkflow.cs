@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
+using Store.Cli.Options;
 using Store.Cli.Output;
 using Store.Protocol;
 
@@ -19,15 +20,18 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         using var server = ApiServer.Open(run.Parsed);
         var restore = new ObjectRestore(run.Connection, server);
         var plan = await restore.PlanAsync(request, CancellationToken.None);
-        Print(plan);
         if (run.Has(RestoreWorkflow.DryRun))
+        {
+            Print(plan);
             return 0;
-        var writes = plan.Objects.Count(planned => planned.IsWrite);
-        if (writes > 0 && !run.Confirm("Apply these changes?"))
+        }
+        if (await ConfirmAsync(restore, plan) is not { } confirmed)
         {
             await run.Out.WriteLineAsync("Nothing was written.");
             return 1;
         }
+        plan = confirmed;
+        var writes = plan.Objects.Count(planned => planned.IsWrite);
         var (failed, skipped) = await ApplyAsync(restore, plan);
         var unrestorable = plan.Objects.Count(planned => planned.Action == ObjectAction.Unrestorable);
         if (!isJson && writes > 0)
@@ -42,6 +46,28 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         else if (unrestorable > 0)
             await run.Error.WriteLineAsync("store restore: the objects marked unrestorable were not restored");
         return failed + unrestorable == 0 ? 0 : 1;
+    }
+
+    /// <summary>
+    /// Returns the plan to apply, or <c>null</c> if the user declines. A correction writes, so it needs consent too.
+    /// </summary>
+    async Task<ObjectRestorePlan?> ConfirmAsync(ObjectRestore restore, ObjectRestorePlan plan)
+    {
+        var prompts = !run.Has(Vocabulary.Yes);
+        if (prompts && !Confirm(plan))
+            return null;
+        var corrected = await restore.CorrectAsync(plan, CancellationToken.None);
+        if (prompts && corrected is null)
+            return plan;
+        if (prompts)
+            await run.Error.WriteLineAsync("The decrypted object shows that its deletion began earlier.");
+        return Confirm(corrected ?? plan) ? corrected ?? plan : null;
+    }
+
+    bool Confirm(ObjectRestorePlan plan)
+    {
+        Print(plan);
+        return !plan.Objects.Any(planned => planned.IsWrite) || run.Confirm("Apply these changes?");
     }
 
     async Task<(int Failed, int Skipped)> ApplyAsync(ObjectRestore restore, ObjectRestorePlan plan)

@@ -11,7 +11,8 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
 {
     /// <summary>
     /// If an object's owners cannot be read, it is checked during the restore, which writes it briefly. That is limited
-    /// to objects that were deleted at about the same time as a possible owner.
+    /// to objects that were deleted at about the same time as a possible owner. The time is longer than the summary's,
+    /// so a restore checks every object that the summary lists with the deletion.
     /// </summary>
     const long PresumptionMs = 5 * 60_000;
 

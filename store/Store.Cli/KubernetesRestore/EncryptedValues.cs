@@ -5,6 +5,7 @@ using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
 using Store.History.Kubernetes;
 using Store.Protocol;
+using Store.Protocol.Mvccpb;
 using Store.State.History;
 
 namespace Store.Cli.KubernetesRestore;
@@ -51,6 +52,34 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
         && await server.GetAsync(type.ObjectPath(key.Namespace, key.Name), cancellation) is { IsSuccess: true } found
             ? found.Body as JsonObject
             : null;
+
+    /// <summary>
+    /// Returns an existing object as JSON if its stored value is encrypted and it is terminating, or else <c>null</c>.
+    /// </summary>
+    public async Task<ByteString?> TerminatingAsync(KubernetesKey key, ByteString? current) =>
+        current is not null
+        && KubernetesObject.IsEncrypted(current)
+        && await CurrentAsync(key) is { } live
+        && live.IsTerminating()
+            ? Encode(live)
+            : null;
+
+    /// <summary>
+    /// Returns whether a version is known to have a deletionTimestamp. A compacted version is stored briefly.
+    /// </summary>
+    public async Task<bool> WasTerminatingAsync(KubernetesKey key, KeyValue version)
+    {
+        if (await TypeOfAsync(key) is not { } type)
+            return false;
+        var (resource, response) = await ListAsync(type, key, version.ModRevision);
+        if (response.Status == HttpStatusCode.Gone)
+            (resource, _) = await ListAsync(
+                type,
+                key,
+                await new TemporaryWrites(connection).WriteAsync(key, version.Value)
+            );
+        return resource.IsTerminating();
+    }
 
     /// <summary>Decrypts a value of any age, by storing it briefly.</summary>
     /// <exception cref="ConfigurationException">The API server did not return the object.</exception>

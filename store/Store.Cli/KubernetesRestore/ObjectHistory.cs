@@ -86,17 +86,8 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     /// deletionTimestamp. Its <c>Before</c> is the last live version. Returns <c>null</c> if the history has none.
     /// </summary>
     /// <param name="until">The last revision to search, or <c>null</c> for the current revision.</param>
-    public async Task<Change?> DeletionAsync(KubernetesKey key, long? until = null)
-    {
-        var request = new ChangesRequest
-        {
-            Key = BytesOf(key),
-            Before = until is { } last ? new() { Revision = last + 1 } : null,
-            WithBackups = true,
-        };
-        return await connection
-            .ChangesAsync(request)
-            .SelectMany(response => response.Changes)
+    public async Task<Change?> DeletionAsync(KubernetesKey key, long? until = null) =>
+        await ChangesAsync(key, until)
             .FirstOrDefaultAsync(
                 change =>
                     change.Before is { } before
@@ -104,7 +95,13 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
                     && (change.After is null || IsTerminating(change.After.Value)),
                 cancellation
             );
-    }
+
+    /// <summary>
+    /// Returns the updates that led to an object's version at a revision, newest first. They end at its creation, or
+    /// where the history ends.
+    /// </summary>
+    public IAsyncEnumerable<Change> UpdatesAsync(KubernetesKey key, long revision) =>
+        ChangesAsync(key, revision).TakeWhile(change => change is { Before: not null, After: not null });
 
     /// <summary>Returns the deletions of the keys under a prefix, newest first.</summary>
     public IAsyncEnumerable<Change> DeletionsAsync(string prefix, PointInTime? since, bool keysOnly = false)
@@ -149,4 +146,15 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     /// <summary>Returns the key of a cluster-scoped built-in object under the same prefix as another key.</summary>
     public static KubernetesKey ClusterKey(KubernetesKey sibling, string directory, string name) =>
         new(sibling.Prefix, KubernetesResource.BuiltIn[directory], Namespace: null, name);
+
+    IAsyncEnumerable<Change> ChangesAsync(KubernetesKey key, long? until)
+    {
+        var request = new ChangesRequest
+        {
+            Key = BytesOf(key),
+            Before = until is { } last ? new() { Revision = last + 1 } : null,
+            WithBackups = true,
+        };
+        return connection.ChangesAsync(request).SelectMany(response => response.Changes);
+    }
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Cli.KubernetesApi;
+using Store.History.Kubernetes;
 using Store.Protocol.History;
 using Store.State.History;
 
@@ -95,6 +96,8 @@ public sealed record PlannedObject(KubernetesKey Key, ObjectAction Action, IRead
 
     internal bool IsCreation => Action is ObjectAction.Create or ObjectAction.Check;
 
+    internal bool IsEncryptedCreation => IsCreation && KubernetesObject.IsEncrypted(Stored!);
+
     /// <summary>The type as which the object is sent. It is <c>null</c> if the value is encrypted.</summary>
     internal ApiType? Type { get; init; }
 
@@ -117,7 +120,11 @@ public sealed record ObjectRestorePlan(
     ResolvedRevision To,
     IReadOnlyList<PlannedObject> Objects,
     IReadOnlyList<string> Warnings
-);
+)
+{
+    /// <summary>The objects whose deletions determined <see cref="To"/>, if the request has no point in time.</summary>
+    internal IReadOnlyList<KubernetesKey> Undone { get; init; } = [];
+}
 
 /// <summary>The result of writing one object.</summary>
 /// <param name="Error">The reason why the object was not restored, or <c>null</c> on success.</param>

@@ -22,6 +22,7 @@ sealed record SelectedObjects(
 sealed class ObjectSelection(
     MemberConnection connection,
     ObjectHistory history,
+    EncryptedValues encrypted,
     ObjectFilter filter,
     CancellationToken cancellation
 )
@@ -36,6 +37,9 @@ sealed class ObjectSelection(
     public async Task<SelectedObjects> ReadAsync(PointInTime? point)
     {
         var to = await ReadChangedAsync(point ?? await BeforeDeletionAsync());
+        foreach (var each in objects.Values.Where(each => !each.IsDeleted && filter.Matches(each.Key)).ToList())
+            if (await encrypted.TerminatingAsync(each.Key, each.Current) is { } terminating)
+                objects[each.Key] = each with { Current = terminating };
         foreach (var alternative in filter.Alternatives())
             await RequireMatchAsync(alternative, to.Revision);
         if (objects.Values.Any(each => each.IsDeleted && (filter.Matches(each.Key) || each.Key == filter.NamespaceKey)))
@@ -115,20 +119,32 @@ sealed class ObjectSelection(
     {
         var first = long.MaxValue;
         foreach (var key in filter.NamedObjects())
-        {
-            var name = ObjectText.Title(key);
-            var deletion = await history.DeletionAsync(key)
-                ?? throw new ConfigurationException(
-                    $"the history contains no deletion of {name}; check the name, or specify a point in time with --at"
-                );
-            // A container is emptied before its key is removed, and the start of that is visible only in the value.
-            if (key.Resource.IsContainer && KubernetesObject.IsEncrypted(deletion.Before.Value))
-                throw new ConfigurationException(
-                    $"{name} is encrypted, so the start of its deletion is unknown; use --at"
-                );
-            first = Math.Min(first, deletion.Position.Revision);
-        }
+            first = Math.Min(first, await DeletionRevisionAsync(key));
         return new() { Revision = first - 1 };
+    }
+
+    /// <summary>
+    /// Returns the revision at which an object's latest deletion began. For an encrypted object it may be too late,
+    /// which <see cref="ObjectRestore.CorrectAsync"/> finds out.
+    /// </summary>
+    async Task<long> DeletionRevisionAsync(KubernetesKey key)
+    {
+        var current = await history.CurrentAsync(key);
+        var isMarked = await encrypted.TerminatingAsync(key, current?.Value) is not null;
+        var name = ObjectText.Title(key);
+        var deletion = isMarked
+            ? await history.UpdatesAsync(key, current!.ModRevision).FirstOrDefaultAsync(cancellation)
+            : await history.DeletionAsync(key);
+        if (deletion is null)
+            throw new ConfigurationException(
+                $"the history contains no deletion of {name}; check the name, or specify a point in time with --at"
+            );
+        // Decrypting a terminating container would show it to the controller that empties containers.
+        return key.Resource.IsContainer && KubernetesObject.IsEncrypted(deletion.Before.Value)
+            ? throw new ConfigurationException(
+                $"{name} is encrypted, so the start of its deletion is unknown; use --at"
+            )
+            : deletion.Position.Revision;
     }
 
     /// <summary>An unknown directory can be the prefix of another API server, so its values must confirm it.</summary>

@@ -92,6 +92,9 @@ sealed class RestoreRun(
             skipped.Add(planned.Key);
             return null;
         }
+        if (await WasLosingDependentsAsync(planned, restored))
+            return "its deletion had already begun at this revision, so its dependents would be missing; run: store"
+                + $" restore {ShellQuoting.Quote($"{planned.Key}")}";
         if (planned.IsCreation || planned.Action == ObjectAction.Replace)
         {
             var outcome = planned.IsCreation
@@ -124,6 +127,16 @@ sealed class RestoreRun(
         : planned is { IsCreation: true, Type: null }
             ? await OmittedObjects.ReasonToSkipAsync(history, planned.Key, restored.Resource, plan.To.Revision)
         : null;
+
+    /// <summary>
+    /// Returns whether the garbage collector was handling an encrypted owner's dependents, and an earlier point in time
+    /// would avoid that. The summary cannot see the start of such a deletion, so it suggests a later one.
+    /// </summary>
+    async Task<bool> WasLosingDependentsAsync(PlannedObject planned, RestoredObject restored) =>
+        planned.IsEncryptedCreation
+        && restored.Resource.IsTerminating()
+        && restored.Resource.Items("metadata", "finalizers").Any(name => $"{name}" is "orphan" or "foregroundDeletion")
+        && await history.UpdatesAsync(planned.Key, plan.To.Revision).AnyAsync(cancellation);
 
     async Task<RestoredObject> LoadAsync(PlannedObject planned)
     {

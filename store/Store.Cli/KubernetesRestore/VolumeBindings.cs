@@ -79,7 +79,7 @@ static class VolumeBindings
             return [];
         // With the volume's name, the PVC would stay pending forever.
         var state = isLost ? "was deleted" : "belongs to another PVC";
-        return [Note(claim, $"volume {key.Name} {state}; the PVC gets an EMPTY volume") with { DropsVolume = true }];
+        return [Note(claim, $"volume {key.Name} {state}; the PVC gets an empty volume") with { DropsVolume = true }];
     }
 
     /// <summary>Keeps the volume of a terminating PVC from being deleted with it.</summary>

@@ -82,6 +82,57 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
         Assert.Equal("parent other", await cluster.RunAsync(Owners));
     }
 
+    [Theory]
+    [InlineData("orphan", false)]
+    [InlineData("orphan", true)]
+    [InlineData("foreground", true)]
+    public async Task The_restore_of_an_encrypted_owner_starts_before_its_dependents_were_affected(
+        string cascade,
+        bool isCompacted
+    )
+    {
+        var space = $"{cascade}-{(isCompacted ? "old" : "recent")}";
+        var kubectl = $"kubectl -n {space}";
+        await cluster.RunAsync($"kubectl create namespace {space}");
+        var parent = await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", space, "parent"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", space, "child", parent));
+        await cluster.RunAsync($"{kubectl} label secret parent edited=last");
+        await cluster.RunAsync($"{kubectl} delete secret parent --cascade={cascade}");
+        var marked = await cluster.BeforeRemovalAsync($"secrets/{space}/parent");
+        if (isCompacted)
+            await cluster.CompactAsync();
+        var late = await cluster.TryAsync($"store restore -n {space} --resource secret/parent --at {marked} --yes");
+        Assert.Contains("its deletion had already begun", late.Output, StringComparison.Ordinal);
+
+        await cluster.RestoreAsync($"-n {space} --resource secret/parent --yes");
+
+        Assert.Equal(
+            await cluster.RunAsync($"{kubectl} get secret -l edited=last -o jsonpath='{{..uid}}{{..finalizers}}'"),
+            await cluster.RunAsync($"{kubectl} get cm child -o jsonpath='{{.metadata.ownerReferences[*].uid}}'")
+        );
+    }
+
+    [Fact]
+    public async Task An_encrypted_owner_that_is_still_terminating_is_restored_with_its_dependents()
+    {
+        const string Kubectl = "kubectl -n stuck";
+        await cluster.RunAsync("kubectl create namespace stuck");
+        var parent = await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "stuck", "parent"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "stuck", "child", parent));
+        await cluster.RunAsync(
+            $$$"""{{{Kubectl}}} patch secret parent -p '{"metadata":{"finalizers":["example.com/hold"]}}';"""
+                + $" {Kubectl} delete secret parent --cascade=foreground --wait=false"
+        );
+        await cluster.UntilAsync(
+            $"[[ $({Kubectl} get secret parent -o jsonpath='{{..finalizers}}') != *foreground* ]]"
+        );
+
+        var statuses = await cluster.RestoreAsync("-n stuck --resource secret/parent --timeout 1s --yes", exitCode: 1);
+
+        Assert.Equal(["create", "failed"], statuses["secrets/stuck/parent"]);
+        Assert.Equal("create", statuses["configmaps/stuck/child"].First());
+    }
+
     [Fact]
     public async Task Names_resolve_as_in_kubectl_and_a_selector_must_match_something()
     {
@@ -165,5 +216,18 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
         await cluster.RestoreAsync("--resource pv/forced --yes");
 
         await cluster.UntilAsync("kubectl wait --for=jsonpath='{.status.phase}'=Bound pv/forced pvc/forced");
+    }
+
+    [Fact]
+    public async Task The_plan_warns_about_a_PVC_whose_volume_was_deleted_with_it()
+    {
+        await cluster.CreateVolumeAsync("default", "gone");
+        await cluster.RunAsync(
+            "kubectl delete pod gone --force; kubectl delete pvc gone; kubectl delete pv gone --wait=false"
+        );
+
+        var plan = await cluster.RunAsync("store restore -n default --resource pvc/gone --dry-run");
+
+        Assert.Matches("Warning: .* get empty ones: .*gone", plan);
     }
 }

@@ -1,6 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Protocol.History;
 using Xunit;
 
 namespace Kubernetes.Tests;
@@ -65,6 +68,17 @@ public sealed class UndoCluster : IAsyncLifetime
         await EtcdctlAsync("compact", $"{old + 1}");
         foreach (var type in (string[])["secrets", "persistentvolumeclaims"])
             await UntilAsync($"! kubectl get --raw '/api/v1/{type}?resourceVersion={old}&resourceVersionMatch=Exact'");
+    }
+
+    /// <summary>Returns the last revision at which a deleted key existed.</summary>
+    /// <param name="key">The key without the prefix.</param>
+    public async Task<long> BeforeRemovalAsync(string key)
+    {
+        using var changes = new HistoryService.HistoryServiceClient(Store[0].Channel).Changes(
+            new() { Key = ByteString.CopyFromUtf8(Prefix + key), DeletionsOnly = true }
+        );
+        var deletions = changes.ResponseStream.ReadAllAsync().SelectMany(response => response.Changes);
+        return (await deletions.FirstAsync()).Position.Revision - 1;
     }
 
     public async Task EtcdctlAsync(params string[] arguments) =>
