@@ -147,11 +147,22 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     public static KubernetesKey ClusterKey(KubernetesKey sibling, string directory, string name) =>
         new(sibling.Prefix, KubernetesResource.BuiltIn[directory], Namespace: null, name);
 
-    IAsyncEnumerable<Change> ChangesAsync(KubernetesKey key, long? until)
+    /// <summary>Omits <see cref="TemporaryWrites"/>, whose rollback would look like the object's deletion.</summary>
+    async IAsyncEnumerable<Change> ChangesAsync(KubernetesKey key, long? until)
+    {
+        var temporary = await ChangesAsync(TemporaryWrites.RecordKey(key), until)
+            .Select(change => change.Position.Revision)
+            .ToHashSetAsync(cancellationToken: cancellation);
+        await foreach (var change in ChangesAsync(BytesOf(key), until).WithCancellation(cancellation))
+            if (!temporary.Contains(change.Position.Revision))
+                yield return change;
+    }
+
+    IAsyncEnumerable<Change> ChangesAsync(ByteString key, long? until)
     {
         var request = new ChangesRequest
         {
-            Key = BytesOf(key),
+            Key = key,
             Before = until is { } last ? new() { Revision = last + 1 } : null,
             WithBackups = true,
         };

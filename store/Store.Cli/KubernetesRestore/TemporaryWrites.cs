@@ -131,7 +131,7 @@ sealed class TemporaryWrites(MemberConnection connection)
         PosixSignalRegistration.Create(signal, _ => SpinWait.SpinUntil(() => until.IsCompleted, SignalDelay));
 
     /// <summary>The name is escaped, so that the record is not mistaken for an object.</summary>
-    static ByteString RecordKey(KubernetesKey key) =>
+    public static ByteString RecordKey(KubernetesKey key) =>
         ByteString.CopyFromUtf8(key.Prefix + Records + Uri.EscapeDataString(key.ToString()[key.Prefix.Length..]));
 
     public static Compare HasRevision(ByteString key, long revision) =>
