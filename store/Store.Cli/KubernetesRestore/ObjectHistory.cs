@@ -147,14 +147,18 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     public static KubernetesKey ClusterKey(KubernetesKey sibling, string directory, string name) =>
         new(sibling.Prefix, KubernetesResource.BuiltIn[directory], Namespace: null, name);
 
-    /// <summary>Omits <see cref="TemporaryWrites"/>, whose rollback would look like the object's deletion.</summary>
+    /// <summary>
+    /// Omits the changes made while the key had an undo record of <see cref="TemporaryWrites"/>. The rollback, or a
+    /// controller's reaction to the temporary value, would look like the object's deletion.
+    /// </summary>
     async IAsyncEnumerable<Change> ChangesAsync(KubernetesKey key, long? until)
     {
-        var temporary = await ChangesAsync(TemporaryWrites.RecordKey(key), until)
-            .Select(change => change.Position.Revision)
-            .ToHashSetAsync(cancellationToken: cancellation);
+        var temporary = await ChangesAsync(TemporaryWrites.RecordKey(key), until: null)
+            .Where(record => record is { Before: not null, After: null })
+            .Select(record => (First: record.Before.CreateRevision, Last: record.Position.Revision))
+            .ToListAsync(cancellation);
         await foreach (var change in ChangesAsync(BytesOf(key), until).WithCancellation(cancellation))
-            if (!temporary.Contains(change.Position.Revision))
+            if (change.Position.Revision is var at && !temporary.Exists(each => each.First <= at && at <= each.Last))
                 yield return change;
     }
 
