@@ -25,6 +25,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     public async Task<WriteOutcome> CreateAsync(RestoredObject restored, PlannedObject planned, List<string> notes)
     {
         var body = ServerManagedFields.ForCreate(restored.Key, restored.Resource);
+        Ownership.MarkUnfinished(body);
         if (planned.DropsVolume)
             (body["spec"] as JsonObject)?.Remove("volumeName");
         if (planned.KeepsClaim)

@@ -29,6 +29,22 @@ sealed class Ownership(
 
     public static bool IsUnfinished(JsonNode? live) => Entries(live).Any(entry => entry.Text("manager") == Manager);
 
+    /// <summary>
+    /// Adds the restore's entry to a new object. The API server adds none if the object has no fields, as is usual for
+    /// a ServiceAccount.
+    /// </summary>
+    public static void MarkUnfinished(JsonObject body) =>
+        body["metadata"]!["managedFields"] = new JsonArray(
+            new JsonObject
+            {
+                ["manager"] = Manager,
+                ["operation"] = "Update",
+                ["apiVersion"] = body.Text("apiVersion"),
+                ["fieldsType"] = "FieldsV1",
+                ["fieldsV1"] = JsonNode.Parse("""{"f:metadata":{"f:ownerReferences":{}}}"""),
+            }
+        );
+
     public static IEnumerable<OwnerReference> ReferencesOf(RestoredObject restored) =>
         OwnersOf(restored.Resource).Select(ReferenceOf);
 

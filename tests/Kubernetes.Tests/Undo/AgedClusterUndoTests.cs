@@ -131,6 +131,12 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
 
         Assert.Equal(["create", "failed"], statuses["secrets/stuck/parent"]);
         Assert.Equal("create", statuses["configmaps/stuck/child"].First());
+        await cluster.RunAsync($$$"""{{{Kubectl}}} patch secret parent -p '{"metadata":{"finalizers":null}}'""");
+        await cluster.RestoreAsync("-n stuck --resource secret/parent --yes");
+        Assert.Equal(
+            "parent",
+            await cluster.RunAsync($"{Kubectl} get cm child -o jsonpath='{{.metadata.ownerReferences[*].name}}'")
+        );
     }
 
     [Fact]
