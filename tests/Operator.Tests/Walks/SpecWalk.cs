@@ -52,6 +52,9 @@ sealed class SpecWalk : IWalk
     /// <summary>Whether the cluster has been deleted, and has not been seen with a quorum since.</summary>
     bool isStopped;
 
+    /// <summary>Whether the walk has deleted one of two voters, and the quorum has not returned since.</summary>
+    bool hasStoppedQuorum;
+
     public SpecWalk(int seed)
     {
         random = new Random(seed);
@@ -252,6 +255,8 @@ sealed class SpecWalk : IWalk
             return;
         var name = ObjectTable.KeyOf(existing[random.Next(existing.Count)]).Name;
         Log($"kubectl delete {plural} {name}");
+        hasStoppedQuorum |=
+            plural is "pods" or "statefulsets" && simulation.Safety.ActiveGroups.Any(each => each.Voters.Count() == 2);
         simulation.Safety.RecordDisruption();
         simulation.Delete(plural, name);
     }
@@ -328,7 +333,9 @@ sealed class SpecWalk : IWalk
                 $"the operator waits indefinitely: {simulation.Describe(Scenario.Cluster)}"
             );
         } while (IsWaiting(spec));
-        isStopped &= !simulation.Safety.ActiveGroups.Any(group => group.HasQuorum);
+        var hasQuorum = simulation.Safety.ActiveGroups.Any(group => group.HasQuorum);
+        isStopped &= !hasQuorum;
+        hasStoppedQuorum &= !hasQuorum;
         simulation.Writes.CrashAt = null;
         Log(
             string.Create(
@@ -454,6 +461,9 @@ sealed class SpecWalk : IWalk
     {
         // A recreated StoreCluster has no earlier spec to roll back to, so no member can start without its image.
         if (isStopped && IsImageMissing())
+            return;
+        // A deleted pod cannot start without its certificate. The quorum must return once the Secret is repaired.
+        if (hasStoppedQuorum && externalCertificates.ActiveFault is not null)
             return;
         // A single-member cluster is expected to be unavailable during a restart.
         Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>

@@ -27,6 +27,7 @@ public sealed class SpecWalkTests
                     333515434,
                     570293830,
                     880756851,
+                    761558601,
                 ]
             ),
             steps: 8,
