@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
@@ -43,13 +42,6 @@ sealed class GuideTenant(string @namespace)
             credentials["tls.crt"],
             credentials["tls.key"]
         );
-        // No status shows when kube-proxy has applied a new endpoint. A request that was sent is never repeated.
-        return await Wait.ForAsync(
-            () => call(new(channel), new(deadline: DateTime.UtcNow + GuideCluster.Limit)).ResponseAsync,
-            _ => true,
-            TimeSpan.FromSeconds(20),
-            "the tenant's Service accepts a connection",
-            isTransient: failure => failure is RpcException { Status.DebugException.InnerException: SocketException }
-        );
+        return await call(new(channel), new(deadline: DateTime.UtcNow + GuideCluster.Limit));
     }
 }
