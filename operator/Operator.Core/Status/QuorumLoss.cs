@@ -42,7 +42,7 @@ static class QuorumLoss
 
     /// <summary>
     /// Returns the loss that the status already reports. Kubernetes recreates deleted pods and PVCs at once, and only
-    /// the new pod can tell whether its volume has data. The loss therefore stands until it does.
+    /// the new pod can report whether its volume has data. The loss therefore stands until it does.
     /// </summary>
     static string? Reported(ClusterView view) =>
         view.Status.Repair is not { CompletedAt: null }
