@@ -57,8 +57,7 @@ public sealed class LocalKubernetes(string name, string network) : IAsyncDisposa
     }
 
     /// <summary>Kills a node and all of its pods.</summary>
-    public async Task KillNodeAsync(string node) =>
-        (await ShellAsync($"kill -KILL \"$(<$KUBE_RUN/pids/{node}.pid)\"", Limit)).Succeeded();
+    public async Task KillNodeAsync(string node) => (await RunAsync("kill-node", Limit, node)).Succeeded();
 
     /// <summary>Points kubectl, helm and the Kubernetes client of this process and its children here.</summary>
     public async Task UseAsDefaultAsync()

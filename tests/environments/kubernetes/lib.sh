@@ -12,6 +12,9 @@ export KUBE_PORT=${KUBE_PORT:-6443}           # The port of the API server.
 # The name of the bridge and the cgroup, and the prefix of the network namespaces.
 cluster=kube-${KUBE_NET//./-}
 host_ip=$KUBE_NET.0.1
+service_cidr=$KUBE_NET.64.0/18
+
+node_ip() { echo "$KUBE_NET.0.$((10 + $1))"; }
 
 # Succeeds if the process is running. The marker in its environment guards against a reused process ID.
 alive() {    # NAME
@@ -29,4 +32,14 @@ spawn() {    # NAME COMMAND...
 node_pid() {    # NODE
     local parent=$(<"$KUBE_RUN/pids/$1.pid")
     cut -d' ' -f1 "/proc/$parent/task/$parent/children"
+}
+
+# Lets the machine reach Services through the kube-proxy of the first node that is running.
+route_services() {
+    local i
+    for i in {1..9}; do
+        alive "node-$i" || continue
+        ip route replace "$service_cidr" via "$(node_ip "$i")"
+        return
+    done
 }
