@@ -76,7 +76,10 @@ public sealed class KubeadmRecoveryTests(ITestOutputHelper output) : IDisposable
 
             await cluster.KillAtAsync(rollback, cluster.First, "[keep]");
             await cluster.RunAsync(rollback);
+            // The restarting control plane can make etcd respond later than one request waits.
+            var stall = cluster.First.RunAsync("kill -STOP $(pidof etcd); sleep 8; kill -CONT $(pidof etcd)");
             await cluster.RunAsync(rollback);
+            await stall;
         }
 
         await cluster.VerifyAsync(MigratingCluster.Etcd);

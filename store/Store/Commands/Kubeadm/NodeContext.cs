@@ -147,8 +147,10 @@ sealed class NodeContext : IAsyncDisposable
         return cluster;
     }
 
-    public async Task WarnAboutDataDirectoryAsync() =>
-        Progress.Warn((await ControlPlane.ReadConfigurationAsync()).CheckDataDirectory(Old));
+    public Task WarnAboutDataDirectoryAsync() =>
+        Progress.RetryAsync("the API server", async () =>
+            Progress.Warn((await ControlPlane.ReadConfigurationAsync()).CheckDataDirectory(Old))
+        );
 
     public void WarnAboutBackupAgents()
     {

@@ -76,7 +76,13 @@ sealed class SnapshotRecovery(NodeHost host)
     async Task RequireRestoredAsync(EtcdManifest manifest, SnapshotPlan snapshot)
     {
         using var local = host.Connect(manifest);
-        if ((await local.StatusAsync()).Header.ClusterId != snapshot.ClusterId)
+        var cluster = 0UL;
+        await progress.RetryAsync(
+            "the local member",
+            async () => cluster = (await local.StatusAsync()).Header.ClusterId,
+            NodeContext.ResponseTimeout
+        );
+        if (cluster != snapshot.ClusterId)
             throw new MigrationException($"{manifest.Name} already runs etcd on other data; omit --snapshot");
         progress.Step("done", $"{manifest.Name} already runs {manifest.Image} on this snapshot");
     }
