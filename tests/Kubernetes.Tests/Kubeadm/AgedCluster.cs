@@ -4,8 +4,8 @@ namespace Kubernetes.Tests;
 
 /// <summary>
 /// Gives a new control plane the past of one that has run for years: Secrets under two encryption keys, a restore that
-/// changed the hostPath of etcd's data, a Helm release, a custom resource that owns a Secret, a bound volume, and
-/// deleted objects in the history.
+/// changed the hostPath of etcd's data, a flag added by hand, a Helm release, a custom resource that owns a Secret, a
+/// bound volume, and deleted objects in the history.
 /// </summary>
 sealed class AgedCluster(KubeadmHost first, string objects)
 {
@@ -133,6 +133,7 @@ sealed class AgedCluster(KubeadmHost first, string objects)
             mkdir stopped
             mv /etc/kubernetes/manifests/*.yaml stopped
             sed -i 's|path: /var/lib/etcd$|path: {DataDirectory}|' stopped/etcd.yaml
+            sed -i 's|^    - etcd$|&\n    - --election-timeout\n    - "1000"|' stopped/etcd.yaml
             """
         );
         await host.UntilAsync("! pidof etcd kube-apiserver kube-controller-manager kube-scheduler");

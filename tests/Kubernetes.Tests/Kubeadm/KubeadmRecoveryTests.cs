@@ -41,6 +41,10 @@ public sealed class KubeadmRecoveryTests(ITestOutputHelper output) : IDisposable
         await host.RunAsync($"cp {Manifests}/etcd.yaml {copy}");
 
         await host.UntilAsync($"! {cluster.Migrate} --dry-run 2>error && grep {copy} error");
+        await host.UntilAsync("kill -STOP $(pidof etcd)");
+        var unresponsive = await host.TryAsync($"{cluster.Migrate} --dry-run");
+        await host.TryAsync("kill -CONT $(pidof etcd)");
+        Assert.Contains(copy, unresponsive.Error);
 
         await host.RunAsync($"rm {copy}");
         await host.UntilAsync($"{cluster.Migrate} --dry-run");

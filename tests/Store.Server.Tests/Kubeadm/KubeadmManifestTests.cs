@@ -20,6 +20,16 @@ public sealed class KubeadmManifestTests
         Assert.Equal(Manifest(), migrated.WithImage(Etcd).Text);
     }
 
+    [Theory]
+    [InlineData("--quota-backend-bytes\n    - \"2500\"", "--quota-backend-bytes=2500")]
+    [InlineData("-quota-backend-bytes\n    - \"-1\"", "--quota-backend-bytes=-1")]
+    [InlineData("-quota-backend-bytes=2500", "--quota-backend-bytes=2500")]
+    public void Every_spelling_of_a_flag_is_written_as_one_word(string spelling, string written) =>
+        Assert.Equal(
+            Manifest().Replace("- --name", $"- {written}\n    - --name"),
+            new EtcdManifest(Manifest().Replace("- --name", $"- {spelling}\n    - --name")).WithImage(Etcd).Text
+        );
+
     [Fact]
     public void A_joining_member_can_never_bootstrap_a_cluster()
     {
@@ -51,6 +61,7 @@ public sealed class KubeadmManifestTests
     [InlineData("- etcd\n", "- sh\n")]
     [InlineData("--name=cp2", "--config-file=/etc/etcd.yaml")]
     [InlineData("--name=cp2", "--name=cp2\n    - --wal-dir=/wal")]
+    [InlineData("--name=cp2", "--name=cp2\n    - -wal-dir\n    - /wal")]
     [InlineData("- hostPath:", "- emptyDir:")]
     [InlineData("--data-dir=/var/lib/etcd", "--data-dir=/var/lib/etcd-restored")]
     public void A_manifest_whose_data_cannot_be_located_is_rejected(string original, string replacement) =>

@@ -44,7 +44,7 @@ sealed class EtcdManifest
     public string Text { get; }
     public string Image { get; }
 
-    /// <summary>The program, followed by its flags.</summary>
+    /// <summary>The program, followed by its flags, each with its value in one word.</summary>
     public IReadOnlyList<string> Command { get; }
     public string Name { get; }
 
@@ -149,7 +149,24 @@ sealed class EtcdManifest
             : throw Unsupported("is not a pod with a container named etcd", "correct it without changing its volumes");
 
     public static string[] CommandOf(YamlNode container) =>
-        [.. container.Items("command").Concat(container.Items("args")).Select(word => word.Text() ?? "")];
+        Normalize(container.Items("command").Concat(container.Items("args")).Select(word => word.Text() ?? ""));
+
+    /// <summary>
+    /// Writes each flag as --NAME=VALUE. etcd also accepts a single dash, and a value as a separate word, which the
+    /// checks would miss and the kubelet would read as a number.
+    /// </summary>
+    public static string[] Normalize(IEnumerable<string> command)
+    {
+        List<string> words = [];
+        foreach (var word in command)
+            if (word is ['-', not (>= '0' and <= '9'), ..])
+                words.Add($"--{word.TrimStart('-')}");
+            else if (words is [.., ['-', ..] flag] && !flag.Contains('='))
+                words[^1] = $"{flag}={word}";
+            else
+                words.Add(word);
+        return [.. words];
+    }
 
     public static void SetCommand(YamlMappingNode container, IEnumerable<string> command)
     {

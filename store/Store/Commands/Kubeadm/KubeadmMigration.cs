@@ -152,6 +152,20 @@ sealed class KubeadmMigration(NodeHost host)
         }
     }
 
+    /// <summary>A copy of the manifest makes the kubelet restart the member, so it is the likely cause.</summary>
+    async Task RequireServingAsync(Datastore local, EtcdManifest manifest)
+    {
+        try
+        {
+            await progress.RetryAsync("the local member", local.RequireServingAsync, NodeContext.ResponseTimeout);
+        }
+        catch (MigrationException e)
+            when (new StaticPods(host.FilesOf(manifest).Manifests).CopiesOf(manifest) is not [])
+        {
+            throw new MigrationException($"{e.Message}; {Preflight.CheckStaticPods(host.FilesOf(manifest), manifest)}");
+        }
+    }
+
     /// <summary>
     /// Returns a plan that has passed the checks, or <c>null</c> if the node already runs the target.
     /// </summary>
@@ -159,7 +173,7 @@ sealed class KubeadmMigration(NodeHost host)
     {
         var manifest = host.ReadManifest();
         using var local = host.Connect(manifest);
-        await progress.RetryAsync("the local member", local.RequireServingAsync, NodeContext.ResponseTimeout);
+        await RequireServingAsync(local, manifest);
         var source = await local.KindAsync();
         if (source == request.Target)
         {

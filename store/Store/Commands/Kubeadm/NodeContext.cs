@@ -84,7 +84,11 @@ sealed class NodeContext : IAsyncDisposable
         if (Files.ReadGate(bridge) is null)
         {
             Progress.Step("image", $"checking {Plan.TargetImage} in the temporary pod {bridge.Name}");
-            await Progress.WaitAsync($"the kubelet to start the {bridge.Name} pod", IsAtGateAsync, PodTimeout);
+            await Progress.WaitAsync(
+                $"the kubelet to start the {bridge.Name} pod (see the kubelet's log)",
+                IsAtGateAsync,
+                PodTimeout
+            );
         }
         // This program writes the copy, so the image must be able to read the same format.
         if (

@@ -47,7 +47,7 @@ static class ServerProcesses
     static List<HostProcess> Find(string pod, EtcdManifest member) =>
         [
             .. from process in HostProcess.FindAll("etcd")
-            where process.Command.Contains($"--data-dir={member.DataDirectory}")
+            where EtcdManifest.Normalize(process.Command).Contains($"--data-dir={member.DataDirectory}")
             where
                 process.Environment.Contains($"{TemporaryPod.BridgeVariable}=true") == (pod == TemporaryPod.BridgeName)
             select process,
