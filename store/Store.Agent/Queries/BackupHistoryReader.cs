@@ -44,26 +44,60 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             yield return new() { Content = chunk };
     }
 
-    /// <summary>Returns the changes between two points in time, newest first.</summary>
+    /// <summary>
+    /// Returns the changes between two points in time, newest first. A list that starts at a time continues before a
+    /// gap in the backups, and reports the gap.
+    /// </summary>
     public async IAsyncEnumerable<AgentResponse> ChangesAsync(
         ChangesRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        for (var rest = request.Clone(); ; )
+        {
+            var (since, beforeGap) = StartOf(rest);
+            var last = new ChangesResponse();
+            await foreach (var part in ReadAsync(rest, since, last, cancellationToken))
+            {
+                rest.Limit -= part.Count;
+                yield return new() { Changes = new() { Changes = { part } } };
+            }
+            if (beforeGap is not { } earlier || rest.Limit <= 0)
+            {
+                last.More |= beforeGap is not null;
+                yield return new() { Changes = last };
+                yield break;
+            }
+            yield return new()
+            {
+                Changes = new()
+                {
+                    Gap = new() { First = earlier + 1, Last = since!.Value },
+                },
+            };
+            rest.Before = new() { Revision = earlier + 1 };
+        }
+    }
+
+    /// <param name="last">Receives the start of the list, and whether it was truncated.</param>
+    async IAsyncEnumerable<IReadOnlyList<Change>> ReadAsync(
+        ChangesRequest request,
+        long? since,
+        ChangesResponse last,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
         var until = LastRevisionOf(request);
-        var since = request.Since is null ? null : Since(request.Since, until);
-        if (since?.Until > until)
-            since = At(new() { Revision = until });
-        var plan = since is null ? At(new() { Revision = until }) : Between(since.Until, until);
+        var plan = since is null ? At(new() { Revision = until }) : Between(since.Value, until);
         using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
         var first = state.History.Oldest;
-        if (since is not null)
-            _ = state.History.Find(new() { Revision = since.Until }, out first);
+        if (since > first.Revision)
+            _ = state.History.Find(new() { Revision = since.Value }, out first);
         var changes = state.History.Changes(
             new(
                 request.Key.Memory,
                 request.RangeEnd.Memory,
-                since is null ? Revision.None : new(since.Until),
+                since is null ? Revision.None : new(since.Value),
                 new(new(request.Before.Revision), (int)request.Before.Number),
                 (int)request.Limit,
                 request.DeletionsOnly,
@@ -72,12 +106,9 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             out _,
             out var more
         );
+        (last.Since, last.More) = (state.WithSource(first), more);
         foreach (var part in InChunks(changes))
-            yield return new() { Changes = new() { Changes = { part } } };
-        yield return new()
-        {
-            Changes = new() { Since = state.WithSource(first), More = more },
-        };
+            yield return part;
     }
 
     /// <summary>
@@ -93,19 +124,32 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
                 : new RecoveryTarget.Revision(pointInTime.Revision)
         );
 
-    /// <summary>Resolves the start of a list. A time before all usable backups selects the oldest of them.</summary>
-    RecoveryPlan Since(PointInTime since, long until)
+    /// <summary>
+    /// Resolves the start of the newest part of a list that has no gap, and the end of the part before it, if any.
+    /// </summary>
+    (long? Since, long? BeforeGap) StartOf(ChangesRequest request)
     {
+        if (request.Since is not { } since)
+            return default;
+        var until = LastRevisionOf(request);
         var oldest = content
             .Backups.Where(backup => backup.IsFull)
             .OrderBy(backup => backup.To)
             .FirstOrDefault(backup =>
-                backup.To <= until && RecoveryPlan.Covering(content.Backups, backup.To, until) is not null
+                backup.Compacted <= until && RecoveryPlan.Covering(content.Backups, backup.Compacted, until) is not null
             );
-        return
-            since.PointCase == PointInTime.PointOneofCase.TimeMs && since.TimeMs < oldest?.Time.ToUnixTimeMilliseconds()
-            ? At(new() { Revision = oldest.To })
-            : At(since);
+        if (
+            oldest is null
+            || since.PointCase != PointInTime.PointOneofCase.TimeMs
+            || since.TimeMs >= oldest.Time.ToUnixTimeMilliseconds()
+        )
+            return (Math.Min(At(since).Until, until), null);
+        var start = Math.Max(oldest.Compacted, Revision.Initial.Value);
+        var earlier = content
+            .Backups.Where(backup => backup.To < start && backup.Time.ToUnixTimeMilliseconds() > since.TimeMs)
+            .OrderByDescending(backup => backup.To)
+            .FirstOrDefault(backup => CanRead(backup.To));
+        return (start, earlier?.To);
     }
 
     RecoveryPlan Between(long since, long until) =>

@@ -28,7 +28,7 @@ public static class RecoveryPlanner
             throw NotFound(content, cluster);
         if (clusters.Count > 1)
         {
-            var descriptions = clusters.OrderByDescending(LatestTime).Select(backups => Describe(content, backups));
+            var descriptions = clusters.OrderByDescending(LatestTime).Select(Describe);
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"the location contains backups of multiple clusters: {string.Join(", ", descriptions)}; select one"
@@ -42,7 +42,7 @@ public static class RecoveryPlanner
             throw new BackupException(
                 other.Failure,
                 $"{other.Message}. That backup belongs to a different cluster and is newer than all usable backups; to"
-                    + $" restore the usable backups, specify --backup-set {NameOf(content, plan.Chain[0])}"
+                    + $" restore the usable backups, specify --backup-set {plan.Chain[0].Incarnation}"
                     + $" (backupSetID on Kubernetes)"
             );
         return
@@ -195,22 +195,13 @@ public static class RecoveryPlanner
 
     static string TimestampOf(DateTimeOffset time) => BackupName.TimestampOf(BackupName.NewId(time, 0));
 
-    /// <summary>
-    /// Returns the name that identifies a backup's cluster. As in etcd, clusters that were started with the same flags
-    /// have the same ID, so the incarnation is used if several clusters at the location share the ID.
-    /// </summary>
-    public static string NameOf(CatalogContent content, Manifest backup) =>
-        content.Backups.Any(other => other.ClusterId == backup.ClusterId && other.DirectoryPath != backup.DirectoryPath)
-            ? backup.Incarnation
-            : backup.ClusterId;
-
     static bool BelongsToCluster(Manifest backup, string cluster) =>
         cluster == backup.ClusterId || cluster == backup.Incarnation || cluster == backup.DirectoryPath;
 
     static DateTimeOffset LatestTime(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
 
-    static string Describe(CatalogContent content, IGrouping<string, Manifest> cluster) =>
-        $"{NameOf(content, cluster.First())} (last backed up"
+    static string Describe(IGrouping<string, Manifest> cluster) =>
+        $"{cluster.First().Incarnation} (last backed up"
         + $" {LatestTime(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
         + $" {cluster.Max(backup => backup.To)})";
 
@@ -219,7 +210,7 @@ public static class RecoveryPlanner
             BackupFailure.NotRecoverable,
             content.Backups.Count > 0
                     ? $"no backups found for cluster {cluster}; available clusters:"
-                        + $" {string.Join(", ", content.Backups.Select(backup => NameOf(content, backup)).Distinct())}"
+                        + $" {string.Join(", ", content.Backups.Select(backup => backup.Incarnation).Distinct())}"
                         + DescribeUnusable(content)
                 : content.Unusable.Select(problem => problem.ActualLocation).OfType<string>().Distinct().ToList()
                     is { Count: > 0 } locations

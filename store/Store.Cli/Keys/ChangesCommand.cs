@@ -32,6 +32,11 @@ static class ChangesCommand
     {
         Description = "Group changes by namespace or prefix, and hide Kubernetes heartbeats. Does not search backups.",
     };
+    static readonly Option<string> Namespace = new("--namespace", "-n")
+    {
+        HelpName = "NAME",
+        Description = "Summarize the changes in this Kubernetes namespace. Implies --summary.",
+    };
     static readonly Option<uint> Limit = new("--limit")
     {
         HelpName = "N",
@@ -49,9 +54,13 @@ static class ChangesCommand
             Since,
             Deleted,
             Summary,
+            Namespace,
             Limit,
             HistoryCommands.Prefix,
-        }.WithAction(run => run.Has(Summary) ? SummarizeAsync(run) : RunAsync(run), Since);
+        }.WithAction(
+            run => run.Has(Summary) || run.Parsed.GetValue(Namespace) is not null ? SummarizeAsync(run) : RunAsync(run),
+            Since
+        );
 
     static Task<int> SummarizeAsync(HistoryInvocation run) =>
         ActivityFormat.PrintAsync(
@@ -61,6 +70,7 @@ static class ChangesCommand
                 Key = run.Keys.Key,
                 RangeEnd = run.Keys.RangeEnd,
                 Since = run.GetPointInTime(Since),
+                Namespace = run.Parsed.GetValue(Namespace) ?? "",
                 DeletionsOnly = run.Has(Deleted),
                 Limit = run.Parsed.GetValue(Limit) is > 0 and var limit ? limit : 50,
             }
@@ -102,6 +112,8 @@ static class ChangesCommand
                     await run.Out.WriteLineAsync(ChangeFormat.Line(change, keyWidth));
                 total++;
             }
+            if (response.Gap is { } gap)
+                await run.Error.WriteLineAsync($"The changes of revisions {gap.First} to {gap.Last} are in no backup.");
             if (response.HistoryStart.Length > 0)
                 await run.Error.WriteLineAsync($"Older changes are not available, because {response.HistoryStart}");
             if (response.More)
@@ -116,7 +128,7 @@ static class ChangesCommand
         if (since?.Source == Source.Backup)
             await run.Out.WriteLineAsync(
                 $"Searched back to revision {TimeFormat.Format(since)}."
-                    + (request.Since is null ? " To list older changes, use --since (for example, --since 3d)." : "")
+                    + (request.Since is null ? " To search older backups, use --since (for example, --since 3d)." : "")
             );
         if (requiredRole.Length > 0)
             await run.Error.WriteLineAsync(

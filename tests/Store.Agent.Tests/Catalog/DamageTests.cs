@@ -227,7 +227,7 @@ public sealed class DamageTests
         target.Objects[$"00000000000000bb/backups/{2:d19}-{0:d19}-full-20991127T203400Z-00000001.json"] =
             "damaged"u8.ToArray();
         Assert.Contains(
-            $"--backup-set {BackedUpMachine.ClusterId}",
+            $"--backup-set {BackedUpMachine.Incarnation}",
             await FailAsync(backups),
             StringComparison.Ordinal
         );
@@ -253,7 +253,7 @@ public sealed class DamageTests
         var rejected = await Assert.ThrowsAsync<BackupException>(() =>
             backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)
         );
-        Assert.Contains($"--backup-set {BackedUpMachine.ClusterId}", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains($"--backup-set {BackedUpMachine.Incarnation}", rejected.Message, StringComparison.Ordinal);
     }
 
     /// <summary>

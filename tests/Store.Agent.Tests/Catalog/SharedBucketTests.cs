@@ -14,10 +14,12 @@ public sealed class SharedBucketTests
                 TestManifests.Full(5) with
                 {
                     ClusterId = "cafe",
+                    Incarnation = "1111",
                 },
                 TestManifests.Full(9, at: 1) with
                 {
                     ClusterId = "beef",
+                    Incarnation = "2222",
                 },
             ],
             []
@@ -26,7 +28,7 @@ public sealed class SharedBucketTests
             RecoveryPlanner.Find(content, null, new RecoveryTarget.Latest())
         );
         Assert.Contains(
-            "beef (last backed up 2026-11-23T01:30:00Z, revision 9), cafe (",
+            "2222 (last backed up 2026-11-23T01:30:00Z, revision 9), 1111 (",
             rejected.Message,
             StringComparison.Ordinal
         );

@@ -56,18 +56,21 @@ public sealed partial class DamagedRestoreTests : IDisposable
         error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains("multiple clusters", error, StringComparison.Ordinal);
         Assert.Matches("--backup-set.*backupSetID", error);
-        Assert.Contains(alsoDamaged.Cluster, error, StringComparison.Ordinal);
-        Assert.Contains(damaged.Cluster, error, StringComparison.Ordinal);
+        Assert.Contains(alsoDamaged.BackupSet, error, StringComparison.Ordinal);
+        Assert.Contains(damaged.BackupSet, error, StringComparison.Ordinal);
         error = (
-            await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--backup-set", alsoDamaged.Cluster)
+            await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--backup-set", alsoDamaged.BackupSet)
         ).Error;
-        Assert.Contains($" --backup-set {alsoDamaged.Cluster}", error, StringComparison.Ordinal);
+        Assert.Contains($" --backup-set {alsoDamaged.BackupSet}", error, StringComparison.Ordinal);
         Assert.Equal("older", await RestoreAsSuggestedAsync(error, cancellationToken));
     }
 
     public void Dispose() => directory.Delete(recursive: true);
 
-    sealed record BackupInfo(string Cluster, string DirectoryPath, string Id, long Revision);
+    sealed record BackupInfo(string DirectoryPath, string Id, long Revision)
+    {
+        public string BackupSet => DirectoryPath.Split('-')[1];
+    }
 
     async Task<(BackupInfo Older, BackupInfo Newer)> TwoFullBackupsAsync(
         string first,
@@ -142,7 +145,6 @@ public sealed partial class DamagedRestoreTests : IDisposable
     static BackupInfo? FullOf(System.Text.Json.JsonElement status) =>
         status.TryGetProperty("lastFull", out var full)
             ? new(
-                status.GetProperty("clusterId").GetString()!,
                 status.GetProperty("directory").GetString()!,
                 full.GetProperty("id").GetString()!,
                 full.GetProperty("revision").GetInt64()

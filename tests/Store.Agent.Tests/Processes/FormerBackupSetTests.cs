@@ -74,6 +74,27 @@ public sealed class FormerBackupSetTests : IDisposable
                 .Select(line => line.Split("  ")[0]);
     }
 
+    [Fact]
+    public async Task A_search_continues_before_the_revisions_that_were_erased_while_the_agent_was_stopped()
+    {
+        await using var member = await MemberProcess.StartSingleAsync();
+        await using (var agent = StartAgent(member))
+        {
+            await agent.WaitForRevisionAsync(1, Token);
+            await agent.WaitForRevisionAsync(await PutAsync(member, "/leaked"), Token);
+        }
+        await PutAsync(member, "/other");
+        var erased = await PutAsync(member, "/other");
+        Shell.Run(Binaries.Store, "erase-history", "--yes", $"--endpoints={member.ClientUrl}").Succeeded();
+        await using var resumed = StartAgent(member);
+        await resumed.WaitForRevisionAsync(await PutAsync(member, "/other"), Token);
+
+        var search = Shell.Run(Binaries.Store, "history", "/leaked", "--since=3d", $"--endpoints={member.ClientUrl}");
+
+        Assert.StartsWith("+ /leaked", search.Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains($"revisions {erased - 1} to {erased} are", search.Error, StringComparison.Ordinal);
+    }
+
     public void Dispose() => directory.Delete(recursive: true);
 
     AgentUnderTest StartAgent(MemberProcess member) =>

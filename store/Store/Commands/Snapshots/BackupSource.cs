@@ -159,7 +159,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
                 scratch,
                 CancellationToken.None
             );
-            var name = cluster.Count == content.Backups.Count ? null : RecoveryPlanner.NameOf(content, plan.Chain[0]);
+            var name = cluster.Count == content.Backups.Count ? null : plan.Chain[0].Incarnation;
             throw new BackupException(e.Failure, e.Message + DescribeFallback(fallback, name), e);
         }
     }
