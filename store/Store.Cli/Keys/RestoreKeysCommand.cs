@@ -107,7 +107,11 @@ static class RestoreKeysCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            To = run.GetRequiredPointInTime(At),
+            To = run.GetPointInTime(At)
+                ?? throw new ConfigurationException(
+                    "--at is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)."
+                        + " To undo a deletion in Kubernetes, use --namespace or --resource"
+                ),
             OnlyDeleted = run.Has(OnlyDeleted),
             DeleteNew = run.Has(DeleteNew),
             Raw = run.Has(RestoreWorkflow.Raw),

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Store.History.Kubernetes;
 using Store.State.History;
 
@@ -5,7 +6,7 @@ namespace Store.Cli.KubernetesRestore;
 
 /// <summary>
 /// Finds the objects that were affected by the deletion of the selected ones: the contents of a Namespace, the objects
-/// of a CRD, and everything that has one of these as its owner.
+/// of a CRD, the objects of a Helm release, and everything that has one of these as its owner.
 /// </summary>
 sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long revision)
 {
@@ -18,6 +19,9 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
 
     readonly OwnerIndex owners = new();
     readonly Dictionary<KubernetesKey, ObjectVersions> deleted = [];
+
+    /// <summary>One record in <see cref="deleted"/> for each Helm release.</summary>
+    readonly Dictionary<(string? Namespace, string? Release), KubernetesKey> releases = [];
 
     /// <summary>The keys in <see cref="deleted"/> that may own an encrypted object, by namespace.</summary>
     readonly Dictionary<string, List<KubernetesKey>> possibleOwners = new(StringComparer.Ordinal);
@@ -64,6 +68,8 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
         if (!versions.IsDeleted && !key.Containers().Any(deleted.ContainsKey))
             return;
         deleted[key] = versions;
+        if (HelmRecord.Of(key) is { } record && !versions.IsPresumed)
+            releases[(record.Namespace, record.Release)] = key;
         owners.Add(key, ObjectMetadata.Read(versions.Restored)?.Uid);
         if (!versions.IsPresumed && !possibleOwners.TryAdd(key.Namespace ?? "", [key]))
             possibleOwners[key.Namespace ?? ""].Add(key);
@@ -85,8 +91,18 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
                     : null;
             value = decrypted;
         }
-        return owners.OwnerOf(key, ObjectMetadata.Read(value)) is { } owner ? CausedBy(candidate, owner) : null;
+        var cause = owners.OwnerOf(key, ObjectMetadata.Read(value)) ?? ReleaseOf(candidate, value);
+        return cause is null ? null : CausedBy(candidate, cause);
     }
+
+    /// <summary>Controllers copy the annotations, but their objects belong to the release through an owner.</summary>
+    KubernetesKey? ReleaseOf(ObjectVersions candidate, ByteString value) =>
+        releases.Count > 0
+        && candidate.IsDeleted
+        && !candidate.Key.Containers().Any(otherContainers.Contains)
+        && ObjectMetadata.Read(value) is { Owners: [] }
+            ? releases.GetValueOrDefault(HelmRecord.ReleaseOf(KubernetesObject.Read(value)))
+            : null;
 
     ObjectVersions CausedBy(ObjectVersions dependent, KubernetesKey cause) =>
         dependent with

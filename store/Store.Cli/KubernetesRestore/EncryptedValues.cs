@@ -5,7 +5,6 @@ using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
 using Store.History.Kubernetes;
 using Store.Protocol;
-using Store.Protocol.Mvccpb;
 using Store.State.History;
 
 namespace Store.Cli.KubernetesRestore;
@@ -64,21 +63,17 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
             ? Encode(live)
             : null;
 
-    /// <summary>
-    /// Returns whether a version is known to have a deletionTimestamp. A compacted version is stored briefly.
-    /// </summary>
-    public async Task<bool> WasTerminatingAsync(KubernetesKey key, KeyValue version)
+    /// <summary>Decrypts a version, or returns <c>null</c>.</summary>
+    /// <param name="revision">A revision at which the key had the value.</param>
+    /// <param name="mayWrite">Whether to store the value briefly if that revision is compacted.</param>
+    public async Task<JsonObject?> VersionAsync(KubernetesKey key, ByteString value, long revision, bool mayWrite)
     {
         if (await TypeOfAsync(key) is not { } type)
-            return false;
-        var (resource, response) = await ListAsync(type, key, version.ModRevision);
-        if (response.Status == HttpStatusCode.Gone)
-            (resource, _) = await ListAsync(
-                type,
-                key,
-                await new TemporaryWrites(connection).WriteAsync(key, version.Value)
-            );
-        return resource.IsTerminating();
+            return null;
+        var (resource, response) = await ListAsync(type, key, revision);
+        if (response.Status == HttpStatusCode.Gone && mayWrite)
+            (resource, _) = await ListAsync(type, key, await new TemporaryWrites(connection).WriteAsync(key, value));
+        return resource;
     }
 
     /// <summary>Decrypts a value of any age, by storing it briefly.</summary>

@@ -35,8 +35,8 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
 {
     const int MaxDeletions = 100_000;
 
-    /// <summary>The time of each key's first deletion, for the resource types that have been queried.</summary>
-    readonly Dictionary<KubernetesResource, Dictionary<ByteString, long>> deletionTimes = [];
+    /// <summary>The time of each key's first deletion, and their number, for the types that were queried.</summary>
+    readonly Dictionary<KubernetesResource, Dictionary<ByteString, (long TimeMs, int Count)>> removals = [];
 
     public async Task<KeyValue?> CurrentAsync(KubernetesKey key) =>
         (await connection.RangeAsync(new RangeRequest { Key = BytesOf(key) }, cancellation)).Kvs.FirstOrDefault();
@@ -122,21 +122,20 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
 
     /// <summary>Returns when a key was first deleted after a revision, in Unix milliseconds, or <c>null</c>.</summary>
     /// <param name="revision">Must be the same in all calls.</param>
-    public async Task<long?> DeletionTimeAsync(KubernetesKey key, long revision)
-    {
-        if (!deletionTimes.TryGetValue(key.Resource, out var times))
-        {
-            times = deletionTimes[key.Resource] = [];
-            var deletions = DeletionsAsync(
-                $"{key.Prefix}{key.Resource.Directory}/",
-                new() { Revision = revision },
-                keysOnly: true
-            );
-            await foreach (var deletion in deletions.WithCancellation(cancellation))
-                times[deletion.Key] = deletion.TimeMs;
-        }
-        return times.TryGetValue(BytesOf(key), out var timeMs) ? timeMs : null;
-    }
+    public async Task<long?> DeletionTimeAsync(KubernetesKey key, long revision) =>
+        await RemovalsAsync(key, revision) is { Count: > 0 } found ? found.TimeMs : null;
+
+    /// <summary>
+    /// Returns the revision at which the latest deletion of a missing or terminating object began, if the object was
+    /// deleted and created again after a revision. Otherwise, returns <c>null</c>.
+    /// </summary>
+    /// <param name="revision">Must be the same in all calls.</param>
+    public async Task<long?> RepeatedDeletionAsync(PlannedObject planned, long revision) =>
+        (await RemovalsAsync(planned.Key, revision)).Count > (planned.Current is null ? 1 : 0)
+        && await DeletionAsync(planned.Key) is { } latest
+        && latest.Before.CreateRevision > revision
+            ? latest.Position.Revision
+            : null;
 
     public static bool IsTerminating(ByteString? value) =>
         value is not null && ObjectMetadata.Read(value) is { IsTerminating: true };
@@ -146,6 +145,22 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     /// <summary>Returns the key of a cluster-scoped built-in object under the same prefix as another key.</summary>
     public static KubernetesKey ClusterKey(KubernetesKey sibling, string directory, string name) =>
         new(sibling.Prefix, KubernetesResource.BuiltIn[directory], Namespace: null, name);
+
+    async Task<(long TimeMs, int Count)> RemovalsAsync(KubernetesKey key, long revision)
+    {
+        if (!removals.TryGetValue(key.Resource, out var byKey))
+        {
+            byKey = removals[key.Resource] = [];
+            var deletions = DeletionsAsync(
+                $"{key.Prefix}{key.Resource.Directory}/",
+                new() { Revision = revision },
+                keysOnly: true
+            );
+            await foreach (var deletion in deletions.WithCancellation(cancellation))
+                byKey[deletion.Key] = (deletion.TimeMs, byKey.GetValueOrDefault(deletion.Key).Count + 1);
+        }
+        return byKey.GetValueOrDefault(BytesOf(key));
+    }
 
     /// <summary>
     /// Omits the changes made while the key had an undo record of <see cref="TemporaryWrites"/>. The rollback, or a

@@ -187,10 +187,13 @@ sealed class ObjectPlanner(
         // An old claimRef or reclaim policy could cause Kubernetes to delete the volume.
         var isProtected = key.Resource.Directory == VolumeBindings.Volumes;
         if (differs && !isProtected && (!KeepsExisting(versions) || IsPlaceholder(key, current)))
-            return new(key, ObjectAction.Replace, []);
-        return Ownership.IsUnfinished(current)
-            ? new(key, ObjectAction.Finish, [])
-            : new(key, ObjectAction.Exists, differs && resource is not null ? ["differs, and is left unchanged"] : []);
+            return HelmRecord.Of(key) is { } record
+                ? new(key, ObjectAction.Skip, [record.RollbackAdvice])
+                : new(key, ObjectAction.Replace, []);
+        return Ownership.IsUnfinished(current) ? new(key, ObjectAction.Finish, [])
+            : differs && resource is not null ? new(key, ObjectAction.Exists, ["differs, and is left unchanged"])
+            : differs || KeepsExisting(versions) ? new(key, ObjectAction.Exists, [])
+            : new(key, ObjectAction.Exists, ["differs only in fields that Kubernetes manages"]);
     }
 
     async Task<PlannedObject> DecideEncryptedAsync(ObjectVersions versions, bool isDeleted)

@@ -16,6 +16,54 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
     /// <exception cref="ConfigurationException">The request is invalid, or the API server is the wrong one.</exception>
     public async Task<ObjectRestorePlan> PlanAsync(ObjectRestoreRequest request, CancellationToken cancellation)
     {
+        var plan = await ComputeAsync(request, isCorrection: false, cancellation);
+        return await CorrectAsync(plan, mayWrite: false, cancellation) ?? plan;
+    }
+
+    /// <summary>
+    /// Checks that a plan starts before the deletions that it undoes. Unlike <see cref="PlanAsync"/>, it also decrypts
+    /// compacted versions, which writes them briefly.
+    /// </summary>
+    /// <returns>The plan for the correct point in time, or <c>null</c> if <paramref name="plan"/> is correct.</returns>
+    public Task<ObjectRestorePlan?> CorrectAsync(ObjectRestorePlan plan, CancellationToken cancellation) =>
+        CorrectAsync(plan, mayWrite: true, cancellation);
+
+    /// <summary>
+    /// Moves the plan for one object back to before its last edit, if only Kubernetes has written the object since the
+    /// plan's revision. A controller updates the status right after most edits.
+    /// </summary>
+    public async Task<ObjectRestorePlan> BeforeLastEditAsync(ObjectRestorePlan plan, CancellationToken cancellation)
+    {
+        if (plan.Objects is not [{ Action: ObjectAction.Exists, Key: var key }])
+            return plan;
+        var edit = await new ObjectHistory(connection, cancellation)
+            .UpdatesAsync(key, plan.To.Revision)
+            .FirstOrDefaultAsync(
+                update =>
+                    KubernetesObject.Read(update.Before.Value) is { } before
+                    && KubernetesObject.Read(update.After.Value) is { } after
+                    && !ServerManagedFields.AreEquivalent(key, before, after),
+                cancellation
+            );
+        return edit is null
+            ? plan
+            : await PlanAsync(plan.Request with { To = new() { Revision = edit.Position.Revision - 1 } }, cancellation);
+    }
+
+    /// <summary>
+    /// Applies a plan, and yields one result for each object with <see cref="PlannedObject.IsWrite"/>. After a failure
+    /// or cancellation, a new plan for the same request and revision contains the remaining work.
+    /// </summary>
+    public IAsyncEnumerable<ObjectResult> ApplyAsync(ObjectRestorePlan plan, CancellationToken cancellation) =>
+        new RestoreRun(connection, server, plan, cancellation).ApplyAsync();
+
+    /// <param name="isCorrection">Whether selected objects may be missing, such as the hooks of an uninstall.</param>
+    async Task<ObjectRestorePlan> ComputeAsync(
+        ObjectRestoreRequest request,
+        bool isCorrection,
+        CancellationToken cancellation
+    )
+    {
         var start = ObjectFilter.CommonStart(request);
         var prefix = await new ClusterPrefix(connection, server, cancellation).FindAsync(start);
         await new TemporaryWrites(connection).RecoverAsync(prefix, cancellation);
@@ -24,12 +72,20 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         var filter = new ObjectFilter(request, await names.ResolveAsync(request.Resources, request.To), prefix);
         var encrypted = new EncryptedValues(connection, server, cancellation);
         var selection = new ObjectSelection(connection, history, encrypted, filter, cancellation);
-        var selected = await selection.ReadAsync(request.To);
+        var selected = await selection.ReadAsync(request.To, requiresMatches: !isCorrection);
         var revision = selected.To.Revision;
         var dependents = new Dependents(history, encrypted, revision);
         var planner = new ObjectPlanner(history, server, encrypted, revision, request, cancellation);
         var objects = await planner.PlanAsync([.. selected.Objects, .. await dependents.FindAsync(selected)]);
         List<string> warnings = [.. Warnings(request, selected, objects)];
+        if (await LaterDeletionsAsync(history, objects, revision) is { } later)
+            warnings.Add(
+                request.To is not null
+                    ? $"{later}."
+                    : throw new ConfigurationException(
+                        $"{later}. For the earlier ones, use --at {revision} --only-deleted"
+                    )
+            );
         if (
             request is { Namespace: null, Resources: [] }
             && (selected.OtherKeys > 0 || start.Length < prefix.Length - 1)
@@ -46,42 +102,32 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         };
     }
 
-    /// <summary>
-    /// Checks that a plan without a point in time starts before the deletions that it undoes. In a foreground or orphan
-    /// deletion, Kubernetes marks the owner, handles its dependents and only then removes the key. The mark of an
-    /// encrypted owner is found by decrypting its last versions, which may write them briefly.
-    /// </summary>
-    /// <returns>The plan for the correct point in time, or <c>null</c> if <paramref name="plan"/> is correct.</returns>
-    public async Task<ObjectRestorePlan?> CorrectAsync(ObjectRestorePlan plan, CancellationToken cancellation)
+    async Task<ObjectRestorePlan?> CorrectAsync(ObjectRestorePlan plan, bool mayWrite, CancellationToken cancellation)
     {
-        var history = new ObjectHistory(connection, cancellation);
-        var encrypted = new EncryptedValues(connection, server, cancellation);
-        var revision = plan.To.Revision;
-        foreach (var planned in plan.Objects.Where(each => each.IsEncryptedCreation && plan.Undone.Contains(each.Key)))
-        await foreach (var update in history.UpdatesAsync(planned.Key, plan.To.Revision))
+        var marks = new DeletionMarks(new(connection, cancellation), new(connection, server, cancellation), mayWrite);
+        var revision = await marks.BeforeAllAsync(plan);
+        if (revision == plan.To.Revision)
+            return null;
+        var earlier = plan.Request with
         {
-            if (!await encrypted.WasTerminatingAsync(planned.Key, update.After))
-                break;
-            revision = Math.Min(revision, update.Position.Revision - 1);
-        }
-        return revision == plan.To.Revision
-            ? null
-            : await PlanAsync(
-                plan.Request with
-                {
-                    To = new() { Revision = revision },
-                    OnlyDeleted = true,
-                },
-                cancellation
-            );
+            To = new() { Revision = revision },
+            OnlyDeleted = true,
+        };
+        return await ComputeAsync(earlier, isCorrection: true, cancellation) with { Undone = plan.Undone };
     }
 
-    /// <summary>
-    /// Applies a plan, and yields one result for each object with <see cref="PlannedObject.IsWrite"/>. After a failure
-    /// or cancellation, a new plan for the same request and revision contains the remaining work.
-    /// </summary>
-    public IAsyncEnumerable<ObjectResult> ApplyAsync(ObjectRestorePlan plan, CancellationToken cancellation) =>
-        new RestoreRun(connection, server, plan, cancellation).ApplyAsync();
+    /// <summary>Describes the objects that the plan would create in an outdated version, if there are any.</summary>
+    static async Task<string?> LaterDeletionsAsync(ObjectHistory history, List<PlannedObject> objects, long revision)
+    {
+        Dictionary<KubernetesKey, long> later = [];
+        foreach (var planned in objects.Where(planned => planned.Action == ObjectAction.Create))
+            if (await history.RepeatedDeletionAsync(planned, revision) is { } deletion)
+                later[planned.Key] = deletion;
+        return later.Count == 0
+            ? null
+            : $"After revision {revision}, these objects were deleted more than once: {Titles(later.Keys)}. For their"
+                + $" later versions, use --at {later.Values.Min() - 1} --only-deleted";
+    }
 
     static string Titles(IReadOnlyCollection<KubernetesKey> keys)
     {
@@ -100,6 +146,11 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         if (writes.Where(planned => planned.DropsVolume).Select(planned => planned.Key).ToList() is [_, ..] claims)
             yield return "The store does not have the data of volumes, so these PVCs get empty ones:"
                 + $" {Titles(claims)}. Restore their data from a volume backup.";
+        if (
+            request.To is null
+            && objects.TrueForAll(planned => planned.Action is >= ObjectAction.Exists and <= ObjectAction.Omit)
+        )
+            yield return "This deletion has already been undone. For others, run 'store history --summary --deleted'.";
         if (request.User is null && writes.Exists(planned => ObjectText.IsBinding(planned.Key)))
             yield return "Restored role bindings grant access again, even if it was revoked on purpose. Review them.";
         if (writes.Exists(planned => planned.Restored is { } value && KubernetesObject.IsEncrypted(value)))

@@ -33,14 +33,15 @@ sealed class ObjectSelection(
     /// <param name="point">
     /// The point in time, or <c>null</c> for the one before the deletion of the named objects.
     /// </param>
+    /// <param name="requiresMatches">Whether each selector must match an object.</param>
     /// <exception cref="ConfigurationException">A selector matches nothing, or no point in time is found.</exception>
-    public async Task<SelectedObjects> ReadAsync(PointInTime? point)
+    public async Task<SelectedObjects> ReadAsync(PointInTime? point, bool requiresMatches)
     {
         var to = await ReadChangedAsync(point ?? await BeforeDeletionAsync());
         foreach (var each in objects.Values.Where(each => !each.IsDeleted && filter.Matches(each.Key)).ToList())
             if (await encrypted.TerminatingAsync(each.Key, each.Current) is { } terminating)
                 objects[each.Key] = each with { Current = terminating };
-        foreach (var alternative in filter.Alternatives())
+        foreach (var alternative in requiresMatches ? filter.Alternatives() : [])
             await RequireMatchAsync(alternative, to.Revision);
         if (objects.Values.Any(each => each.IsDeleted && (filter.Matches(each.Key) || each.Key == filter.NamespaceKey)))
             await ReadUnchangedAsync(to.Revision);
@@ -125,7 +126,7 @@ sealed class ObjectSelection(
 
     /// <summary>
     /// Returns the revision at which an object's latest deletion began. For an encrypted object it may be too late,
-    /// which <see cref="ObjectRestore.CorrectAsync"/> finds out.
+    /// which <see cref="DeletionMarks"/> finds out.
     /// </summary>
     async Task<long> DeletionRevisionAsync(KubernetesKey key)
     {
@@ -137,7 +138,8 @@ sealed class ObjectSelection(
             : await history.DeletionAsync(key);
         if (deletion is null)
             throw new ConfigurationException(
-                $"the history contains no deletion of {name}; check the name, or specify a point in time with --at"
+                $"the recent history contains no deletion of {name}; check the name, or specify a point in time with"
+                    + $" --at. To search older backups, run: store history {ShellQuoting.Quote($"{key}")} --since 30d"
             );
         // Decrypting a terminating container would show it to the controller that empties containers.
         return key.Resource.IsContainer && KubernetesObject.IsEncrypted(deletion.Before.Value)

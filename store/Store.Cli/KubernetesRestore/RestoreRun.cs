@@ -92,6 +92,8 @@ sealed class RestoreRun(
             skipped.Add(planned.Key);
             return null;
         }
+        if (planned.IsCreation)
+            restored = await BeforeUninstallAsync(restored);
         if (await WasLosingDependentsAsync(planned, restored))
             return "its deletion had already begun at this revision, so its dependents would be missing; run: store"
                 + $" restore {ShellQuoting.Quote($"{planned.Key}")}";
@@ -145,6 +147,19 @@ sealed class RestoreRun(
         var restored = await encrypted.DecryptAsync(planned.Key, planned.Restored!);
         owners.Add(planned.Key, restored.Resource.Text("metadata", "uid"));
         return restored;
+    }
+
+    /// <summary>The console applies a plan without correcting it, and Helm cannot use a marked record.</summary>
+    async Task<RestoredObject> BeforeUninstallAsync(RestoredObject restored)
+    {
+        var key = restored.Key;
+        if (!HelmRecord.IsUninstalling(key, restored.Resource))
+            return restored;
+        var marks = new DeletionMarks(history, encrypted, mayWrite: true);
+        var (version, _) = await marks.BeforeAsync(key, restored.Resource, plan.To.Revision);
+        return version is null || RestoredObject.Mismatch(key, version) is not null
+            ? throw new ConfigurationException("Helm was uninstalling the release, and no earlier version is readable")
+            : new(key, restored.Type, version);
     }
 
     /// <summary>Compares contents instead of revisions, because controllers update the status all the time.</summary>

@@ -47,7 +47,13 @@ static class VolumeBindings
 
     /// <summary>Returns the steps that replace those of a PVC and its volume in the plan.</summary>
     /// <param name="stored">The volume's current value, or <c>null</c> if it does not exist.</param>
-    public static IEnumerable<PlannedObject> Plan(PlannedObject claim, KubernetesKey key, ByteString? stored)
+    /// <param name="revision">The revision to restore to.</param>
+    public static IEnumerable<PlannedObject> Plan(
+        PlannedObject claim,
+        KubernetesKey key,
+        ByteString? stored,
+        long revision
+    )
     {
         var volume = stored is null ? null : KubernetesObject.Read(stored);
         var old = KubernetesObject.Read(claim.Restored!)!;
@@ -75,12 +81,23 @@ static class VolumeBindings
                 },
             ];
         }
+        if (!isCreated && current is not null && current.Text("spec", "volumeName") != key.Name)
+            return
+            [
+                isOwn && !isLost ? Displaced(claim, key, revision) : Note(claim, $"it no longer has volume {key.Name}"),
+            ];
         if (!isCreated || (!isLost && IsAvailable(volume, claim.Key)))
             return [];
         // With the volume's name, the PVC would stay pending forever.
         var state = isLost ? "was deleted" : "belongs to another PVC";
         return [Note(claim, $"volume {key.Name} {state}; the PVC gets an empty volume") with { DropsVolume = true }];
     }
+
+    public static PlannedObject Note(PlannedObject planned, string note) =>
+        planned with
+        {
+            Notes = [.. planned.Notes, note],
+        };
 
     /// <summary>Keeps the volume of a terminating PVC from being deleted with it.</summary>
     public static Task<ApiResponse> RetainAsync(ApiServer server, PlannedObject step, CancellationToken cancellation) =>
@@ -129,5 +146,14 @@ static class VolumeBindings
         || (reference.Text("namespace"), reference.Text("name"), reference.Text("uid"))
             == (claim.Namespace, claim.Name, null);
 
-    static PlannedObject Note(PlannedObject planned, string note) => planned with { Notes = [.. planned.Notes, note] };
+    static PlannedObject Displaced(PlannedObject claim, KubernetesKey volume, long revision) =>
+        claim with
+        {
+            Action = ObjectAction.Unrestorable,
+            Notes =
+            [
+                $"a new PVC has its name, and volume {volume.Name} is unused; stop the pods of the new PVC, save any"
+                    + $" data that you need from it, delete it, and restore with --at {revision}",
+            ],
+        };
 }

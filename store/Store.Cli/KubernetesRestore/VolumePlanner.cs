@@ -17,9 +17,10 @@ sealed class VolumePlanner(
     Func<ObjectVersions, Task> addAsync
 )
 {
-    /// <summary>The PVCs at the restored revision, according to their volumes. It is loaded on demand.</summary>
-    Dictionary<(string? Namespace, string? Name), JsonObject>? boundClaims;
-    bool hasUnreadableVolumes;
+    /// <summary>The volumes at the restored revision, by the PVC that they name. It is loaded on demand.</summary>
+    ILookup<(string? Namespace, string? Name), JsonObject?>? volumes;
+
+    bool HasUnreadableVolumes => volumes?[(null, null)].Contains(null) == true;
 
     /// <summary>Returns whether the PVC to which a volume was bound still exists, and is not being deleted.</summary>
     public async Task<bool> HasClaimAsync(KubernetesKey key, JsonObject volume)
@@ -35,9 +36,10 @@ sealed class VolumePlanner(
 
     public async Task BindAsync(PlannedObject claim)
     {
+        claim = await NoteReleasedAsync(claim);
         if ((KubernetesObject.Read(claim.Restored!) ?? await BoundClaimAsync(claim.Key)) is not { } resource)
         {
-            if (hasUnreadableVolumes && claim.IsCreation)
+            if (HasUnreadableVolumes && claim.IsCreation)
                 Reject(
                     claim,
                     "its volume is unknown, because PVCs and volumes are encrypted; set the volume's reclaim"
@@ -71,7 +73,7 @@ sealed class VolumePlanner(
             Restored = ByteString.CopyFrom(KubernetesObject.ToUtf8(resource)),
             Current = await ReadableAsync(claim.Key, claim.Current),
         };
-        foreach (var step in VolumeBindings.Plan(readable, key, volume))
+        foreach (var step in VolumeBindings.Plan(readable, key, volume, revision))
             planned[step.Key] =
                 step.Key == key ? step : step with { Restored = claim.Restored, Current = claim.Current };
     }
@@ -79,18 +81,32 @@ sealed class VolumePlanner(
     void Reject(PlannedObject claim, string reason) =>
         planned[claim.Key] = claim with { Action = ObjectAction.Unrestorable, Notes = [reason] };
 
-    async Task<JsonObject?> BoundClaimAsync(KubernetesKey claim)
+    /// <summary>A StatefulSet replaces a deleted PVC at once, so the latest deletion may be the new one's.</summary>
+    async Task<PlannedObject> NoteReleasedAsync(PlannedObject claim) =>
+        claim.IsCreation
+        && (await VolumesOfAsync(claim.Key)).FirstOrDefault(each => each.Text("status", "phase") == "Released")
+            is { } released
+            ? planned[claim.Key] = VolumeBindings.Note(
+                claim,
+                $"volume {released.Text("metadata", "name")} has the data of an earlier PVC of this name, which an"
+                    + " earlier --at restores"
+            )
+            : claim;
+
+    async Task<JsonObject?> BoundClaimAsync(KubernetesKey claim) =>
+        (await VolumesOfAsync(claim))
+            .Select(volume => VolumeBindings.ClaimOf(volume!)?.Claim)
+            .LastOrDefault(bound => bound is not null);
+
+    async Task<IEnumerable<JsonObject?>> VolumesOfAsync(KubernetesKey claim)
     {
-        if (boundClaims is null)
-        {
-            boundClaims = [];
-            await foreach (var stored in history.AllAtAsync($"{claim.Prefix}{VolumeBindings.Volumes}/", revision))
-                if (KubernetesObject.Read(stored.Value) is not { } volume)
-                    hasUnreadableVolumes = true;
-                else if (VolumeBindings.ClaimOf(volume) is { } bound)
-                    boundClaims[(bound.Namespace, bound.Name)] = bound.Claim;
-        }
-        return boundClaims.GetValueOrDefault((claim.Namespace, claim.Name));
+        volumes ??= await history
+            .AllAtAsync($"{claim.Prefix}{VolumeBindings.Volumes}/", revision)
+            .Select(stored => KubernetesObject.Read(stored.Value))
+            .ToLookupAsync(volume =>
+                (volume.Text("spec", "claimRef", "namespace"), volume.Text("spec", "claimRef", "name"))
+            );
+        return volumes[(claim.Namespace, claim.Name)];
     }
 
     /// <summary>Replaces an object's current value with the API server's view of it, if it is encrypted.</summary>

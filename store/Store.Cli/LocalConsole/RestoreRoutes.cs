@@ -39,6 +39,8 @@ sealed class RestoreRoutes(ObjectRestore? restore)
             },
             exchange.Http.RequestAborted
         );
+        if (request.LastEdit)
+            plan = await Restore.BeforeLastEditAsync(plan, exchange.Http.RequestAborted);
         var response = new PlanResponse
         {
             Plan = Keep(plan),

@@ -9,7 +9,7 @@ using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 namespace Store.History.Activity;
 
 /// <summary>Describes groups of changes. It reads only a few values per group and resource type.</summary>
-sealed class GroupSummary(HistoryReader reader)
+sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
 {
     const int MaxMembers = 100,
         MaxMemberKeyBytes = 2_048,
@@ -47,13 +47,13 @@ sealed class GroupSummary(HistoryReader reader)
             Terminating = keys.Exists(change => change.Deletion is { IsTerminating: true }),
             CreatedThenChanged = keys.Count(change => IsCreatedThenChanged(change, restoreRevision)),
         };
-        var existsAgain =
-            last.Deletion is { IsOfNamespace: true, IsTerminating: false }
-            && keys.Exists(change => change.Key is { Directory.HoldsNamespaces: true, History.Exists: true });
+        var isUndone = keys.Exists(change =>
+            change is { IsCause: true, Key.History.Exists: true } && change.Key.History.IsDeletion(change.Index)
+        );
         foreach (var type in types.Take(MaxResources))
         {
             if (last.Type is GroupType.Deletions or GroupType.NamespaceDeletion)
-                summary.Restorable += CountRestorable(type, restoreRevision, existsAgain);
+                summary.Restorable += CountRestorable(type, restoreRevision, isUndone);
             if (type.Key is { } resource)
                 summary.Resources.Add(
                     new ResourceChanges
@@ -117,17 +117,17 @@ sealed class GroupSummary(HistoryReader reader)
     /// Counts the missing keys of one type. Lock keys and the Jobs of a CronJob are deleted routinely, so a type is not
     /// counted if its first few keys all had a lease or a controller.
     /// </summary>
-    /// <param name="existsAgain">
-    /// Whether the deleted namespace exists again. An object that came back with it and is missing now belongs to a
-    /// later deletion.
+    /// <param name="isUndone">
+    /// Whether an object whose deletion caused the group exists again. An object that came back with it and is missing
+    /// now belongs to a later deletion.
     /// </param>
-    int CountRestorable(IGrouping<KubernetesResource?, FoundChange> type, long restoreRevision, bool existsAgain)
+    int CountRestorable(IGrouping<KubernetesResource?, FoundChange> type, long restoreRevision, bool isUndone)
     {
         var missing = type.Where(change =>
                 change.Key.History is { Exists: false } history
                 && history.IsDeletion(change.Index)
                 && history.ExistedAt(restoreRevision)
-                && !(existsAgain && history.LastRevision > change.Revision)
+                && !(isUndone && CameBack(change))
             )
             .ToList();
         var isRoutine =
@@ -135,6 +135,12 @@ sealed class GroupSummary(HistoryReader reader)
             || missing.Take(Samples).All(change => change.LastValue(reader) is { } stored && IsManaged(stored));
         return isRoutine ? 0 : missing.Count;
     }
+
+    /// <summary>A failed decryption also creates and deletes the key.</summary>
+    bool CameBack(FoundChange deletion) =>
+        Enumerable
+            .Range(deletion.Index + 1, deletion.Key.History.Count - deletion.Index - 1)
+            .Any(index => !temporary.Contains(deletion.Key.Directory, deletion.Key.History.RevisionAt(index)));
 
     static bool IsManaged(KeyValue stored) =>
         stored.Lease != 0

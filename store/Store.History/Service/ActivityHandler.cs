@@ -48,7 +48,10 @@ public sealed class ActivityHandler(HistoryContextFactory contexts)
             NextRevision = page.NextRevision > start.Revision ? page.NextRevision : 0,
             RequiredRole = RequiredRole(context, start),
         };
-        var summary = new GroupSummary(context.Reader);
+        var summary = new GroupSummary(
+            context.Reader,
+            new(context.Reader, KeyScanner.SpanOf(request.Key, request.RangeEnd), start.Revision)
+        );
         var groups = page
             .Groups.ToAsyncEnumerable()
             .Select((PendingGroup group, CancellationToken _) => context.ScanAsync(() => summary.Describe(group)));

@@ -77,7 +77,6 @@ public sealed record KubernetesResource(string? Group, string Plural, string Dir
         IsHeartbeat
         || Directory
             is "certificatesigningrequests"
-                or "csinodes"
                 or "csistoragecapacities"
                 or "ipaddresses"
                 or "podcertificaterequests"

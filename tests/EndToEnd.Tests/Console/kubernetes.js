@@ -1,7 +1,7 @@
 // An administrator has deleted the namespace "market", and restores it through `store console`. The namespace had a
 // bound volume, and a Helm release with the Deployment "web" and the ConfigMap "prices". The Deployment "old" in the
 // namespace "kiosk" was deleted too, and so was a CRD whose object owned a Secret. The ConfigMap "flags" in "legacy"
-// was deleted before the migration from etcd.
+// was deleted before the migration from etcd, and the Deployment "edited" got a wrong image.
 // The third argument is the link that the command printed.
 'use strict';
 const assert = require('node:assert');
@@ -90,6 +90,12 @@ run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
   await restore('ConfigMap flags deleted in legacy');
   await click('Restore 1 object', '.actions');
   await page.waitForSelector('dialog .notice.ok');
+
+  // The previous version is the one before the last edit, although a controller has written the status since.
+  await go('keys//clusters/a/deployments/default/edited');
+  await click('Restore the previous version');
+  await page.waitForSelector('dialog .diff .removed ::-p-text(mistake)');
+  await click('Cancel');
 
   // The link works only once.
   await page.evaluate(() => localStorage.clear());

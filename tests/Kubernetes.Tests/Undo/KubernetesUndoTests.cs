@@ -378,6 +378,10 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
                 + " --replicas=0; kubectl -n kiosk rollout status deployment/old;"
                 + " kubectl -n kiosk delete deployment old"
         );
+        await cluster.RunAsync(
+            "kubectl create deployment edited --image=web --replicas=0;"
+                + " kubectl set image deployment/edited web=mistake; kubectl rollout status deployment/edited"
+        );
         await InstallChartAsync("market", price: 1);
         await cluster.CreateVolumeAsync("market", "stock");
         await cluster.RunAsync("""kubectl patch pv stock -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'""");

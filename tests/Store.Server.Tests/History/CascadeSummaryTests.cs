@@ -109,6 +109,31 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
         Assert.Empty(await GroupsAsync(client, deletionsOnly: true));
     }
 
+    [Fact]
+    public async Task A_restored_owner_is_offered_again_only_for_the_dependents_that_never_came_back()
+    {
+        const string Owner = "/a/clusterroles/root",
+            Record = $"/a/{InternalKeys.UndoRecords}configmaps%2Fx%2Fundecrypted";
+        var client = await member.Cluster.CreateTenantAsync("undone");
+        await client.PutAsync(Owner, Stored("rbac.authorization.k8s.io/v1", 1));
+        await client.PutAsync("/a/configmaps/x/again", Stored("v1", 2, owner: 1));
+        await client.PutAsync("/a/configmaps/x/undecrypted", Stored("v1", 3, owner: 1));
+        await client.RemoveAsync(Owner);
+        await client.RemoveAsync("/a/configmaps/", isPrefix: true);
+        await client.PutManyAsync(["/a/configmaps/x/undecrypted", Record], Stored("v1", 3, owner: 1));
+        await client.RemoveAsync("/", isPrefix: true);
+        await client.PutAsync(Owner, Stored("rbac.authorization.k8s.io/v1", 4));
+        await client.PutAsync("/a/configmaps/x/again", Stored("v1", 5, owner: 4));
+        await client.RemoveAsync("/a/configmaps/x/again");
+
+        var groups = await GroupsAsync(client, deletionsOnly: true);
+
+        Assert.Equal(
+            [("x: 1 by again", 1), (": 3 by root", 1L)],
+            groups.Select(each => (Describe(each), each.Restorable))
+        );
+    }
+
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static string Describe(ChangeGroup group) =>

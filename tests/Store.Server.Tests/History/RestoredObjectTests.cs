@@ -70,7 +70,12 @@ public sealed class RestoredObjectTests
             Restored = Stored("'uid':'old'", Spec),
             Current = terminatingUid is null ? null : Stored($"'uid':'{terminatingUid}'", Spec),
         };
-        var step = VolumeBindings.Plan(claim, Key("persistentvolumes/pv"), volume is null ? null : Stored("", volume));
+        var step = VolumeBindings.Plan(
+            claim,
+            Key("persistentvolumes/pv"),
+            volume is null ? null : Stored("", volume),
+            7
+        );
         Assert.Equal(expected, step.Select(each => each.DropsVolume ? "empty" : $"{each.Action}").SingleOrDefault());
     }
 
@@ -85,9 +90,11 @@ public sealed class RestoredObjectTests
         var volume = Stored("", Bound + ":'Retain'}");
         Assert.Equal(
             ObjectAction.Rebind,
-            VolumeBindings.Plan(claim, Key("persistentvolumes/pv"), volume).Single().Action
+            VolumeBindings.Plan(claim, Key("persistentvolumes/pv"), volume, 7).Single().Action
         );
-        Assert.Empty(VolumeBindings.Plan(claim with { Current = claim.Restored }, Key("persistentvolumes/pv"), volume));
+        Assert.Empty(
+            VolumeBindings.Plan(claim with { Current = claim.Restored }, Key("persistentvolumes/pv"), volume, 7)
+        );
     }
 
     [Theory]

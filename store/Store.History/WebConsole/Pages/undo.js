@@ -21,12 +21,12 @@ export function useUndo(proxy, onChanged) {
   const restoreObjects = (title, scope) => setDialog({ title, scope });
 
   /** Returns the button that restores one key to a revision. An object that was created is deleted with kubectl. */
-  const button = ({ key, kind, kubernetes }, revision, style = 'quiet') => {
+  const button = ({ key, kind, kubernetes, isLast }, revision, style = 'quiet') => {
     if (kubernetes && kind === 'CREATED') return null;
     const label = (kubernetes ? OBJECT_LABELS : UNDO_LABELS)[kind];
     const title = `${label}: ${shown(atob(key))}`;
     const open = kubernetes
-      ? () => restoreObjects(title, { keys: [key], revision })
+      ? () => restoreObjects(title, { keys: [key], revision, last_edit: isLast })
       : () => restoreKeys(title, { key, to: { revision }, delete_new: true });
     return html`<button type="button" class=${style} onClick=${open}>${label}</button>`;
   };

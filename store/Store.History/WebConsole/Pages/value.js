@@ -34,7 +34,8 @@ function LastChange({ last, undo }) {
   const [from, to] = [String(last.position.revision - 1), last.position.revision];
   return html`
     <div class="list">
-      <${Disclosure} kind="change" summary="Last change" action=${!last.heartbeat && undo.button(last, from)}>
+      <${Disclosure} kind="change" summary="Last change"
+        action=${!last.heartbeat && undo.button({ ...last, isLast: true }, from)}>
         <${KeyDiff} name=${last.key} change=${last} from=${from} to=${to} />
       <//>
     </div>`;
