@@ -29,6 +29,12 @@ sealed record Options
           --data-dir PATH       Parent of the members' data directories (default: out/bench in the repository).
 
         Long benchmarks, which run instead of the workloads unless --scale is set:
+          --nodes N,M           Model the load of Kubernetes clusters with this many nodes on three members (about
+                                15 minutes per size and product).
+          --minutes M           With --nodes, the measured time (default: 10). Less than 10 scales compaction too.
+          --pods-per-node N     With --nodes, the number of pods on each node (default: 10).
+          --gpu-nodes           With --nodes, make each Node 55 KB instead of 10 KB.
+          --restarts            With --nodes, restart an API server, and then each member in turn.
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
           --endurance MINUTES   With --keys, measure write stalls under a steady load with compaction instead. The
@@ -105,6 +111,7 @@ sealed record Options
         Scale
         || (
             Keys.Count == 0
+            && Nodes.Count == 0
             && Revisions == 0
             && LargeCommandKeys == 0
             && !Kubernetes
@@ -114,6 +121,13 @@ sealed record Options
 
     /// <summary>The selected workloads that measure replication between clusters.</summary>
     public IEnumerable<string> ReplicationWorkloads => Workloads.Intersect(["standby", "move"]);
+
+    /// <summary>The sizes of the modeled Kubernetes clusters.</summary>
+    public IReadOnlyList<int> Nodes { get; init; } = [];
+    public TimeSpan NodesDuration { get; init; } = TimeSpan.FromMinutes(10);
+    public int PodsPerNode { get; init; } = 10;
+    public bool GpuNodes { get; init; }
+    public bool Restarts { get; init; }
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -196,6 +210,8 @@ sealed record Options
             "--pauses" => With("--large-commands")! with { Revisions = 1_000_000 },
             "--large-commands" => this with { LargeCommandKeys = 200_000 },
             "--kubernetes" => this with { Kubernetes = true },
+            "--gpu-nodes" => this with { GpuNodes = true },
+            "--restarts" => this with { Restarts = true },
             "--tenants" => this with { Tenants = 100 },
             _ => null,
         };
@@ -216,6 +232,9 @@ sealed record Options
             "--warm" => this with { WarmUpDuration = Seconds(value) },
             "--idle" => this with { IdleDuration = Seconds(value) },
             "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },
+            "--nodes" => this with { Nodes = Numbers(value) },
+            "--minutes" => this with { NodesDuration = Seconds(value) * 60 },
+            "--pods-per-node" => this with { PodsPerNode = int.Parse(value, CultureInfo.InvariantCulture) },
             "--keys" => this with { Keys = Numbers(value) },
             "--endurance" => this with { Endurance = Seconds(value) * 60 },
             "--rate" => this with { Rate = double.Parse(value, CultureInfo.InvariantCulture) },

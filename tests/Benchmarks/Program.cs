@@ -53,6 +53,8 @@ try
     }
     if (options.MeasuresWorkloads && options.ReplicationWorkloads.Any() && options.Targets.Contains(Product.Store))
         Console.WriteLine(await new ReplicationBenchmark(options).RunAsync(stop.Token));
+    if (options.Nodes.Count > 0)
+        Console.WriteLine(await NodesBenchmark.RunAsync(options, stop.Token));
     if (options.Revisions > 0)
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.LargeCommandKeys > 0)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Google.Protobuf;
 
 namespace Benchmarks;
@@ -16,29 +15,10 @@ sealed class Dataset(double gigabytes)
     const int MinValueBytes = 5_000;
     const int MaxValueBytes = 8_000;
 
-    /// <summary>The text is much larger than a compression window, so that values rarely repeat within one.</summary>
-    const int TextBytes = 64 << 20;
-
     /// <summary>The multiplier that permutes 64-bit numbers to randomize the key order.</summary>
     const ulong ScatterMultiplier = 0x9E3779B97F4A7C15;
 
-    static readonly string[] Fields =
-    [
-        "annotations",
-        "containerStatuses",
-        "image",
-        "imagePullPolicy",
-        "labels",
-        "lastTransitionTime",
-        "ownerReferences",
-        "readinessProbe",
-        "resources",
-        "securityContext",
-        "terminationMessagePath",
-        "volumeMounts",
-    ];
-
-    readonly byte[] text = CreateText();
+    readonly ObjectText text = new();
 
     public int Count { get; } = (int)(gigabytes * 1e9 / ((MinValueBytes + MaxValueBytes) / 2));
 
@@ -54,20 +34,6 @@ sealed class Dataset(double gigabytes)
     {
         var id = ulong.Parse(key.Span[^16..], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         var length = MinValueBytes + (int)(id % (MaxValueBytes - MinValueBytes + 1));
-        return UnsafeByteOperations.UnsafeWrap(text.AsMemory((int)((id >> 32) % (TextBytes - MaxValueBytes)), length));
-    }
-
-    /// <summary>Mixes recurring field names with random identifiers, as in an object with managed fields.</summary>
-    static byte[] CreateText()
-    {
-        var random = new Random(1);
-        var text = new StringBuilder(TextBytes + MaxValueBytes);
-        while (text.Length < TextBytes)
-        {
-            var field = Fields[random.Next(Fields.Length)];
-            text.Append("\"f:").Append(field).Append("\":{\".\":{},\"f:name\":{},\"f:value\":{}},\"").Append(field);
-            text.Append("\":\"").Append(random.GetHexString(16, lowercase: true)).Append("\",");
-        }
-        return Encoding.ASCII.GetBytes(text.ToString());
+        return UnsafeByteOperations.UnsafeWrap(text.Slice((uint)(id >> 32), length));
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -30,6 +31,9 @@ public sealed class TcpProxy : IAsyncDisposable
 
     /// <summary>The bandwidth of each direction of a connection, or 0 for no limit.</summary>
     public long BytesPerSecond { get; set; }
+
+    /// <summary>If set, receives the bytes that each client sends. Read them once the clients have stopped.</summary>
+    public ConcurrentQueue<MemoryStream>? Recordings { get; init; }
 
     /// <summary>Closes all current and future connections whose first bytes contain <paramref name="text"/>.</summary>
     public void Partition(string text = "")
@@ -100,9 +104,11 @@ public sealed class TcpProxy : IAsyncDisposable
                 open.Add(connection);
             }
             await connection.Upstream.ConnectAsync(IPAddress.Loopback, target);
+            var recording = Recordings is null ? null : new MemoryStream();
+            Recordings?.Enqueue(recording!);
             await Task.WhenAny(
-                connection.CopyAsync(downstream, connection.Upstream, this),
-                connection.CopyAsync(connection.Upstream, downstream, this)
+                connection.CopyAsync(downstream, connection.Upstream, this, recording),
+                connection.CopyAsync(connection.Upstream, downstream, this, recording: null)
             );
         }
         catch (Exception e)
@@ -125,11 +131,12 @@ public sealed class TcpProxy : IAsyncDisposable
         public volatile bool IsSilent;
         public string FirstBytes = "";
 
-        public async Task CopyAsync(TcpClient from, TcpClient to, TcpProxy proxy)
+        public async Task CopyAsync(TcpClient from, TcpClient to, TcpProxy proxy, MemoryStream? recording)
         {
             var (buffer, written) = (new byte[16 << 10], Task.CompletedTask);
             while (await from.GetStream().ReadAsync(buffer) is > 0 and var count)
             {
+                recording?.Write(buffer, 0, count);
                 if (proxy.BytesPerSecond is > 0 and var rate)
                     await Task.Delay(TimeSpan.FromSeconds((double)count / rate));
                 if (!IsSilent)

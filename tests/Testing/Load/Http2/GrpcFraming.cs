@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 
 namespace Testing.Load;
 
@@ -13,6 +14,15 @@ public static class GrpcFraming
     {
         to[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(to[1..], messageLength);
+    }
+
+    /// <summary>Writes a message with its prefix, and returns the part of the buffer that they take.</summary>
+    public static ReadOnlySpan<byte> Write(IMessage message, Span<byte> buffer)
+    {
+        var length = message.CalculateSize();
+        WritePrefix(buffer, length);
+        message.WriteTo(buffer.Slice(PrefixSize, length));
+        return buffer[..(PrefixSize + length)];
     }
 
     public static int MessageLength(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadInt32BigEndian(body[1..]);

@@ -15,6 +15,9 @@ public interface IStreamHandler
     /// <summary>Handles the end of a stream.</summary>
     /// <param name="reset">Whether the server reset the stream instead of closing it normally.</param>
     void Ended(int tag, bool reset);
+
+    /// <summary>Handles the end of a stream that the server has not processed, so that it is safe to retry.</summary>
+    void Refused(int tag) => Ended(tag, reset: true);
 }
 
 /// <summary>
@@ -29,6 +32,10 @@ public sealed class Http2Connection : IDisposable
     // updates.
     const int ReceiveWindow = 1 << 30;
     const int DefaultWindow = 65_535;
+    const int MaxFrameBytes = 16_384;
+    const int MaxStreamsSetting = 3,
+        SettingBytes = 6;
+    const int RefusedStreamCode = 7;
 
     static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
@@ -44,6 +51,7 @@ public sealed class Http2Connection : IDisposable
     int nextStream = 1;
     long sendWindow = DefaultWindow;
     int receivedSinceRefill;
+    uint maxStreams = uint.MaxValue;
 
     /// <summary>Connects to the server.</summary>
     /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
@@ -61,11 +69,19 @@ public sealed class Http2Connection : IDisposable
         socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         if (from is not null)
             socket.Bind(new IPEndPoint(from, 0));
-        socket.Connect(server);
-        tls = certificates is null ? null : new TlsSession(socket, certificates, incoming.Length);
+        try
+        {
+            socket.Connect(server);
+            tls = certificates is null ? null : new TlsSession(socket, certificates, incoming.Length);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
         socket.Blocking = false;
         Write(Preface);
-        Span<byte> settings = stackalloc byte[6];
+        Span<byte> settings = stackalloc byte[SettingBytes];
         BinaryPrimitives.WriteUInt16BigEndian(settings, 4); // SETTINGS_INITIAL_WINDOW_SIZE
         BinaryPrimitives.WriteInt32BigEndian(settings[2..], ReceiveWindow);
         WriteFrame(FrameType.Settings, FrameFlags.None, 0, settings);
@@ -78,15 +94,18 @@ public sealed class Http2Connection : IDisposable
     /// <summary>Whether buffered bytes are waiting to be written to the socket.</summary>
     public bool HasPendingWrites => outgoingCount > 0;
 
+    /// <summary>Whether the server is shutting down, and only completes the streams that it has accepted.</summary>
+    public bool IsDraining { get; private set; }
+
     /// <summary>
-    /// Opens a stream and sends the body, which is a framed gRPC message. Returns <c>false</c> if the connection's send
-    /// window is currently exhausted.
+    /// Opens a stream and sends the body, which is a framed gRPC message of less than 64 KiB. Returns <c>false</c> if
+    /// the server currently accepts no more bytes or streams.
     /// </summary>
     /// <param name="tag">A value that is passed to the handler with every event of the stream.</param>
     /// <param name="endStream"><c>false</c> to keep the client side of the stream open, as a watch does.</param>
     public bool TryOpen(int tag, ReadOnlySpan<byte> body, bool endStream)
     {
-        if (sendWindow < body.Length)
+        if (sendWindow < body.Length || tags.Count >= maxStreams || IsDraining)
             return false;
         var stream = nextStream;
         nextStream += 2;
@@ -97,9 +116,15 @@ public sealed class Http2Connection : IDisposable
             stream,
             stream == 1 ? headers.FirstBlock : headers.SubsequentBlock
         );
-        WriteFrame(FrameType.Data, endStream ? FrameFlags.EndStreamOrAck : FrameFlags.None, stream, body);
-        sendWindow -= body.Length;
+        WriteData(stream, body, endStream);
         return true;
+    }
+
+    /// <summary>Sends a small message on every open stream.</summary>
+    public void Broadcast(ReadOnlySpan<byte> body)
+    {
+        foreach (var stream in tags.Keys)
+            WriteData(stream, body, endStream: false);
     }
 
     /// <summary>Writes as many buffered bytes as the socket accepts.</summary>
@@ -174,11 +199,14 @@ public sealed class Http2Connection : IDisposable
             case FrameType.Headers when frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
                 End(frame.Stream, reset: false);
                 break;
+            case FrameType.ResetStream when BinaryPrimitives.ReadInt32BigEndian(payload) == RefusedStreamCode:
+                Refuse(frame.Stream);
+                break;
             case FrameType.ResetStream:
                 End(frame.Stream, reset: true);
                 break;
             case FrameType.Settings when !frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
-                WriteFrame(FrameType.Settings, FrameFlags.EndStreamOrAck, 0, []);
+                HandleSettings(payload);
                 break;
             case FrameType.Ping when !frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
                 WriteFrame(FrameType.Ping, FrameFlags.EndStreamOrAck, 0, payload);
@@ -187,11 +215,29 @@ public sealed class Http2Connection : IDisposable
                 sendWindow += BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue;
                 break;
             case FrameType.GoAway:
-                throw new IOException(
-                    $"The server {socket.RemoteEndPoint} sent GOAWAY, code"
-                        + $" {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}"
-                );
+                HandleGoAway(payload);
+                break;
         }
+    }
+
+    void HandleSettings(ReadOnlySpan<byte> payload)
+    {
+        for (; !payload.IsEmpty; payload = payload[SettingBytes..])
+        {
+            if (BinaryPrimitives.ReadUInt16BigEndian(payload) == MaxStreamsSetting)
+                maxStreams = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
+        }
+        WriteFrame(FrameType.Settings, FrameFlags.EndStreamOrAck, 0, []);
+    }
+
+    void HandleGoAway(ReadOnlySpan<byte> payload)
+    {
+        if (BinaryPrimitives.ReadInt32BigEndian(payload[4..]) is not 0 and var code)
+            throw new IOException($"The server {socket.RemoteEndPoint} sent GOAWAY, code {code}");
+        IsDraining = true;
+        var lastAccepted = BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue;
+        foreach (var stream in tags.Keys.Where(stream => stream > lastAccepted).ToList())
+            Refuse(stream);
     }
 
     void HandleData(FrameHeader frame, ReadOnlySpan<byte> payload)
@@ -214,6 +260,20 @@ public sealed class Http2Connection : IDisposable
     {
         if (tags.Remove(stream, out var tag))
             handler.Ended(tag, reset);
+    }
+
+    void Refuse(int stream)
+    {
+        if (tags.Remove(stream, out var tag))
+            handler.Refused(tag);
+    }
+
+    void WriteData(int stream, ReadOnlySpan<byte> body, bool endStream)
+    {
+        sendWindow -= body.Length;
+        for (; body.Length > MaxFrameBytes; body = body[MaxFrameBytes..])
+            WriteFrame(FrameType.Data, FrameFlags.None, stream, body[..MaxFrameBytes]);
+        WriteFrame(FrameType.Data, endStream ? FrameFlags.EndStreamOrAck : FrameFlags.None, stream, body);
     }
 
     void WriteWindowUpdate(int increment)

@@ -16,18 +16,27 @@ public sealed partial class Poller(IReadOnlyList<Http2Connection> connections)
     /// <summary>
     /// Waits up to the timeout, then reads from every readable connection and flushes pending writes.
     /// </summary>
-    public void Poll(int timeoutMilliseconds)
+    /// <param name="lost">Receives each connection that has failed. Without it, a failure is an exception.</param>
+    /// <exception cref="IOException">A connection has failed.</exception>
+    public void Poll(int timeoutMilliseconds, Action<Http2Connection>? lost = null)
     {
         for (var i = 0; i < entries.Length; i++)
             entries[i].Events = connections[i].HasPendingWrites ? (short)(PollIn | PollOut) : PollIn;
-        if (poll(ref entries[0], (nuint)entries.Length, timeoutMilliseconds) <= 0)
+        if (poll(ref MemoryMarshal.GetArrayDataReference(entries), (nuint)entries.Length, timeoutMilliseconds) <= 0)
             return;
         for (var i = 0; i < entries.Length; i++)
         {
-            if ((entries[i].ReturnedEvents & ~PollOut) != 0)
-                connections[i].ReadAvailable();
-            if (connections[i].HasPendingWrites)
-                connections[i].Flush();
+            try
+            {
+                if ((entries[i].ReturnedEvents & ~PollOut) != 0)
+                    connections[i].ReadAvailable();
+                if (connections[i].HasPendingWrites)
+                    connections[i].Flush();
+            }
+            catch (IOException) when (lost is not null)
+            {
+                lost(connections[i]);
+            }
         }
     }
 

@@ -75,6 +75,9 @@ public sealed partial class TlsSession : IDisposable
             result > 0 ? SocketError.Success
             : SSL_get_error(ssl, result) is WantRead or WantWrite ? SocketError.WouldBlock
             : SocketError.ConnectionAborted;
+        // The thread's error queue would make the next call on any other session fail too.
+        if (error == SocketError.ConnectionAborted)
+            ERR_clear_error();
         return Math.Max(result, 0);
     }
 
@@ -173,6 +176,10 @@ public sealed partial class TlsSession : IDisposable
     [LibraryImport(Crypto)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial nuint ERR_peek_last_error();
+
+    [LibraryImport(Crypto)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial void ERR_clear_error();
 
     [LibraryImport(Crypto)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

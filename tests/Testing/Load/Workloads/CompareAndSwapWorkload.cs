@@ -57,14 +57,14 @@ public sealed class CompareAndSwapWorkload : IWorkload
             switch (response.Field)
             {
                 case 1:
-                    revision = ReadNumberField(response.Content, 3);
+                    revision = ProtobufReader.NumberOf(response.Content, 3);
                     break;
                 case 2:
                     succeeded = response.Number != 0;
                     break;
                 case 3:
                     // ResponseOp { response_range { kvs { mod_revision } } }
-                    found = ReadNumberField(
+                    found = ProtobufReader.NumberOf(
                         ProtobufReader.ContentOf(ProtobufReader.ContentOf(response.Content, 1), 2),
                         3
                     );
@@ -73,17 +73,6 @@ public sealed class CompareAndSwapWorkload : IWorkload
         }
         keys.ModRevision[keys.Current] = succeeded ? revision : found;
         return succeeded;
-    }
-
-    static long ReadNumberField(ReadOnlySpan<byte> message, int field)
-    {
-        var reader = new ProtobufReader(message);
-        while (reader.Next())
-        {
-            if (reader.Field == field)
-                return (long)reader.Number;
-        }
-        return 0;
     }
 
     sealed class SlotKeys(int slot)

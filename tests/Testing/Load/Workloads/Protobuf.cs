@@ -59,6 +59,18 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> from)
         return [];
     }
 
+    /// <summary>Returns the value of the first varint field with this number, or zero.</summary>
+    public static long NumberOf(ReadOnlySpan<byte> message, int field)
+    {
+        var reader = new ProtobufReader(message);
+        while (reader.Next())
+        {
+            if (reader.Field == field)
+                return (long)reader.Number;
+        }
+        return 0;
+    }
+
     public bool Next()
     {
         if (rest.IsEmpty)

@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace Benchmarks;
+
+/// <summary>Sums up what the members consume, across their restarts.</summary>
+sealed class MemberUsage(LoopbackCluster cluster)
+{
+    readonly Dictionary<int, (TimeSpan First, TimeSpan Last)> cpuByProcess = [];
+    readonly Dictionary<int, int> snapshotsByProcess = [];
+
+    /// <summary>The CPU time of all members since the first sample.</summary>
+    public TimeSpan Cpu => cpuByProcess.Values.Aggregate(TimeSpan.Zero, (sum, cpu) => sum + cpu.Last - cpu.First);
+
+    /// <summary>The highest sample of any member.</summary>
+    public long ResidentBytes { get; private set; }
+
+    /// <summary>Like <see cref="ResidentBytes"/>, but without mapped files, which the kernel can evict.</summary>
+    public long AnonymousBytes { get; private set; }
+
+    /// <summary>The number of snapshots that the members have received to catch up.</summary>
+    public int Snapshots => snapshotsByProcess.Values.Sum();
+
+    public void Sample()
+    {
+        var isFirst = cpuByProcess.Count == 0;
+        foreach (var member in cluster.Members.Where(member => member.IsRunning))
+        {
+            var cpu = member.Cpu();
+            var first = isFirst ? cpu : cpuByProcess.GetValueOrDefault(member.ProcessId).First;
+            cpuByProcess[member.ProcessId] = (first, cpu);
+            ResidentBytes = Math.Max(ResidentBytes, member.ResidentBytes());
+            AnonymousBytes = Math.Max(AnonymousBytes, member.AnonymousBytes());
+        }
+    }
+
+    /// <summary>Reads a member's counter, which must be done before the member stops.</summary>
+    public async Task CountSnapshotsAsync(MemberProcess member, CancellationToken stop)
+    {
+        using var http = new HttpClient(member.NewHandler());
+        snapshotsByProcess[member.ProcessId] = (await http.GetStringAsync($"{member.ClientUrl}/metrics", stop))
+            .Split('\n')
+            .Where(line => line.StartsWith("etcd_network_snapshot_receive_success", StringComparison.Ordinal))
+            .Sum(line => int.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    }
+}

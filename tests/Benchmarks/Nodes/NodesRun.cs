@@ -1,0 +1,227 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using Grpc.Core;
+using Store.Protocol.Etcdserverpb;
+using static Benchmarks.WorkloadBenchmark;
+
+namespace Benchmarks;
+
+/// <summary>Runs the load of one modeled cluster on three members of one product.</summary>
+sealed class NodesRun(Options options, Target target, int nodes, CancellationTokenSource end)
+{
+    const int ApiServers = 3,
+        FillBytes = 500_000,
+        MaxFillKeys = 100;
+
+    static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    /// <summary>A run ends early if a write waits this long, because the members no longer keep up.</summary>
+    static readonly TimeSpan MaxBacklog = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a restarting member is down, which is about the time to replace its pod.</summary>
+    static readonly TimeSpan Absence = TimeSpan.FromSeconds(15);
+
+    readonly CancellationToken stop = end.Token;
+    readonly MemberUsage usage = new(target.Cluster);
+    readonly NodeLoad load = new(
+        new(target.Cluster, end.Token),
+        [
+            Resource.Leases(nodes),
+            Resource.Nodes(nodes, options.GpuNodes ? 55_000 : 10_000),
+            Resource.Pods(nodes * options.PodsPerNode),
+            Resource.Events(),
+        ],
+        new()
+    );
+    readonly List<Task> background = [];
+
+    TimeSpan CompactionInterval => TimeSpan.FromMinutes(Math.Min(5, options.NodesDuration.TotalMinutes / 2));
+
+    /// <summary>
+    /// Kubernetes compacts to the revision of its previous round, so the first history is removed after two intervals.
+    /// With this warm-up, that happens two minutes before the end of a ten-minute run.
+    /// </summary>
+    TimeSpan WarmUp => CompactionInterval * 0.4;
+
+    public async Task<NodesResult> RunAsync()
+    {
+        foreach (var resource in load.Resources)
+            await FillAsync(resource);
+        background.Add(
+            Task.Factory.StartNew(
+                () => load.Loop.Run(load.Tick),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            )
+        );
+        using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        try
+        {
+            for (var number = 0; number < ApiServers; number++)
+                await StartApiServerAsync(number, number == 0 ? restart.Token : stop);
+            background.AddRange(CompactAsync(), GrantLeasesAsync());
+            await load.Loop.InvokeAsync(load.Start);
+            await MeasureAsync(WarmUp);
+            var restarts = options.Restarts ? RestartAsync(restart) : Task.CompletedTask;
+            background.Add(restarts);
+            return await MeasureAndDrainAsync(restarts);
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    async Task FillAsync(Resource resource)
+    {
+        var (kv, random) = (new KV.KVClient(target.Leader.Channel), new Random(3));
+        var batches = resource.Objects.Chunk(Math.Min(MaxFillKeys, FillBytes / resource.ValueBytes));
+        foreach (var batch in batches)
+        {
+            var puts = batch.Select(each => new RequestOp
+            {
+                RequestPut = new()
+                {
+                    Key = each.Key,
+                    Value = UnsafeByteOperations.UnsafeWrap(load.Text.Slice((uint)random.Next(), resource.ValueBytes)),
+                },
+            });
+            var response = await kv.TxnAsync(new() { Success = { puts } }, cancellationToken: stop);
+            Array.ForEach(batch, each => each.ModRevision = response.Header.Revision);
+        }
+        Log($"{target.Contender}: wrote {resource.Objects.Count:N0} objects in {resource.Prefix}");
+    }
+
+    async Task StartApiServerAsync(int number, CancellationToken serverEnd)
+    {
+        var (server, started) = (new ModeledApiServer(load, target.Cluster, number), Stopwatch.GetTimestamp());
+        _ = server.RunAsync(serverEnd);
+        await server.Ready.WaitAsync(TimeSpan.FromMinutes(10), stop);
+        Log($"{target.Contender}: an API server listed in {Stopwatch.GetElapsedTime(started).TotalSeconds:N1} s");
+    }
+
+    async Task<NodesResult> MeasureAndDrainAsync(Task restarts)
+    {
+        var (started, generator) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        usage.Sample();
+        var (total, hasKeptUp) = await MeasureAsync(options.NodesDuration, usage.Sample);
+        var elapsed = Stopwatch.GetElapsedTime(started);
+        var generatorCores = (Environment.CpuUsage.TotalTime - generator) / elapsed;
+        await load.Loop.InvokeAsync(load.Stop);
+        var missed = await DrainAsync();
+        total.Add(await load.Loop.InvokeAsync(() => load.TakePeriod(isLast: true)));
+        if (hasKeptUp)
+        {
+            await restarts;
+            foreach (var member in target.Cluster.Members)
+                await usage.CountSnapshotsAsync(member, stop);
+        }
+        return new(target.Contender, nodes, total, missed, usage, elapsed, generatorCores, hasKeptUp);
+    }
+
+    async Task<(LoadPeriod Total, bool HasKeptUp)> MeasureAsync(TimeSpan duration, Action? sample = null)
+    {
+        var (total, started) = (new LoadPeriod(), Stopwatch.GetTimestamp());
+        while (Stopwatch.GetElapsedTime(started) < duration)
+        {
+            await Task.Delay(Period, stop);
+            await Task.WhenAll(background.Where(task => task.IsFaulted));
+            var (period, backlog) = await load.Loop.InvokeAsync(() => (load.TakePeriod(isLast: false), load.Backlog));
+            total.Add(period);
+            sample?.Invoke();
+            Log(
+                $"{target.Contender}: {period.Writes.Count:N0} writes, {period.FailedWrites:N0} failed, p99"
+                    + $" {period.Writes.At(0.99).TotalMilliseconds:N0} ms, delivery p99"
+                    + $" {period.Deliveries.At(0.99).TotalMilliseconds:N0} ms"
+            );
+            if (backlog > MaxBacklog)
+                return (total, false);
+        }
+        return (total, true);
+    }
+
+    /// <summary>Waits for the last responses and events, and returns the number of events that never arrived.</summary>
+    async Task<int> DrainAsync()
+    {
+        for (var started = Stopwatch.GetTimestamp(); ; )
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2), stop);
+            var (backlog, missed) = await load.Loop.InvokeAsync(() => (load.Backlog, load.CountMissedEvents()));
+            if ((backlog == TimeSpan.Zero && missed == 0) || Stopwatch.GetElapsedTime(started) > MaxBacklog)
+                return missed;
+        }
+    }
+
+    async Task RestartAsync(CancellationTokenSource apiServer)
+    {
+        await Task.Delay(options.NodesDuration / 10, stop);
+        await apiServer.CancelAsync();
+        await StartApiServerAsync(0, stop);
+        await Task.Delay(options.NodesDuration / 5, stop);
+        foreach (var member in target.Cluster.Members)
+        {
+            await usage.CountSnapshotsAsync(member, stop);
+            Log($"{target.Contender}: stopping {member.Name}");
+            await member.StopAsync(TimeSpan.FromMinutes(2));
+            await Task.Delay(Absence, stop);
+            member.Start();
+            await member.WaitUntilReadyAsync(stop);
+            Log($"{target.Contender}: {member.Name} is ready");
+            await Task.Delay(Period, stop);
+        }
+    }
+
+    async Task CompactAsync()
+    {
+        using var timer = new PeriodicTimer(CompactionInterval);
+        var previous = await RevisionAsync();
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            var (revision, current) = (previous, await RevisionAsync());
+            Log($"{target.Contender}: compacting revision {revision:N0} of {current:N0}");
+            await CallAsync(channel =>
+                new KV.KVClient(channel).CompactAsync(new() { Revision = revision }, cancellationToken: stop)
+            );
+            previous = current;
+        }
+    }
+
+    /// <summary>An API server attaches at most 1,000 events to a lease of an hour.</summary>
+    async Task GrantLeasesAsync()
+    {
+        for (; ; await Task.Delay(Period, stop))
+        {
+            var lease = await CallAsync(channel =>
+                new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 3660 }, cancellationToken: stop)
+            );
+            await load.Loop.InvokeAsync(() => load.Resources[^1].Lease = lease?.ID ?? load.Resources[^1].Lease);
+        }
+    }
+
+    async Task<long> RevisionAsync()
+    {
+        var read = ApiServerRequests.CurrentRevision("compact_rev_key");
+        var response = await CallAsync(channel => new KV.KVClient(channel).RangeAsync(read, cancellationToken: stop));
+        return response?.Header.Revision ?? 0;
+    }
+
+    /// <summary>Tries the members in turn. Like an API server, it only logs the errors.</summary>
+    async Task<T?> CallAsync<T>(Func<ChannelBase, AsyncUnaryCall<T>> call)
+        where T : class
+    {
+        foreach (var member in target.Cluster.Members.Where(member => member.IsRunning))
+        {
+            try
+            {
+                return await call(member.Channel);
+            }
+            catch (RpcException e) when (!stop.IsCancellationRequested)
+            {
+                Log($"{target.Contender}: {member.Name} responded with {e.Status.Detail}");
+            }
+        }
+        return null;
+    }
+}
