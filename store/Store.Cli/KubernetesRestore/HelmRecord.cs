@@ -20,7 +20,7 @@ sealed partial record HelmRecord(string Namespace, string Release, int Revision)
     public static HelmRecord? Of(KubernetesKey key) =>
         key is { Resource.Directory: "secrets" or "configmaps", Namespace: { } space }
         && RecordName().Match(key.Name) is { Success: true, Groups: var groups }
-            ? new(space, groups[1].Value, int.Parse(groups[2].Value, CultureInfo.InvariantCulture))
+            ? new(space, groups["release"].Value, int.Parse(groups["revision"].Value, CultureInfo.InvariantCulture))
             : null;
 
     /// <summary>Returns the release that installed an object. Both parts are <c>null</c> if there is none.</summary>
@@ -34,6 +34,10 @@ sealed partial record HelmRecord(string Namespace, string Release, int Revision)
     public static bool IsUninstalling(KubernetesKey key, JsonNode? resource) =>
         Of(key) is not null && resource.Text("metadata", "labels", "status") == "uninstalling";
 
-    [GeneratedRegex(@"^sh\.helm\.release\.v1\.([a-z0-9.-]+)\.v([0-9]{1,9})\z")]
+    [GeneratedRegex(
+        @"^sh\.helm\.release\.v1\.(?<release>[a-z0-9.-]+)\.v(?<revision>[0-9]{1,9})\z",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000
+    )]
     private static partial Regex RecordName();
 }
