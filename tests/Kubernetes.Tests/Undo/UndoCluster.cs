@@ -97,9 +97,9 @@ public sealed class UndoCluster : IAsyncLifetime
             .ToLookup(line => $"{line["key"]}"[Prefix.Length..], line => $"{line["status"]}", StringComparer.Ordinal);
     }
 
-    /// <summary>Creates the CRD offers.GROUP.</summary>
-    public Task<string> CreateCrdAsync(string group, string scope = "Namespaced") =>
-        RunAsync(
+    /// <summary>Creates the CRD offers.GROUP. <c>kubectl wait</c> fails until the CRD has any condition.</summary>
+    public Task CreateCrdAsync(string group, string scope = "Namespaced") =>
+        UntilAsync(
             $"kubectl apply -f -; kubectl wait --for=condition=Established crd/offers.{group}",
             UndoManifests
                 .OfferCrd.Replace("GROUP", group, StringComparison.Ordinal)
