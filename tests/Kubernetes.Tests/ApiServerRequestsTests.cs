@@ -97,8 +97,12 @@ public sealed partial class ApiServerRequestsTests
         }
     }
 
-    static string ShapeOf(IMessage request) => VariableField().Replace($"{request}", "$1");
+    static string ShapeOf(IMessage request) => VariableField().Replace($"{request}", "${name}");
 
-    [GeneratedRegex("\"(key|value|rangeEnd|lease|modRevision|startRevision)\": \"(?!0\")[^\"]*\"")]
+    [GeneratedRegex(
+        "\"(?<name>key|value|rangeEnd|lease|modRevision|startRevision)\": \"(?!0\")[^\"]*\"",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000
+    )]
     private static partial Regex VariableField();
 }

@@ -56,23 +56,31 @@ sealed class ModeledApiServer(NodeLoad load, LoopbackCluster cluster, int number
     {
         var client = await load.Loop.InvokeAsync(() => load.Connect(resource));
         long? listed = null;
-        await RepeatAsync(turn, end, async member =>
-        {
-            listed = await ListAsync(new(member.Channel), resource.Prefix, end);
-            return false;
-        });
+        await RepeatAsync(
+            turn,
+            async member =>
+            {
+                listed = await ListAsync(new(member.Channel), resource.Prefix, end);
+                return false;
+            },
+            end
+        );
         if (listed is null)
             return;
         var watch = await load.Loop.InvokeAsync(() => load.Serve(resource, client, listed.Value));
         if (Interlocked.Decrement(ref listing) == 0)
             ready.SetResult();
-        await RepeatAsync(turn, end, async member =>
-        {
-            var read = ApiServerRequests.CurrentRevision(resource.Prefix);
-            await new KV.KVClient(member.Channel).RangeAsync(read, cancellationToken: end);
-            await load.Loop.InvokeAsync(watch.RequestProgress);
-            return true;
-        });
+        await RepeatAsync(
+            turn,
+            async member =>
+            {
+                var read = ApiServerRequests.CurrentRevision(resource.Prefix);
+                await new KV.KVClient(member.Channel).RangeAsync(read, cancellationToken: end);
+                await load.Loop.InvokeAsync(watch.RequestProgress);
+                return true;
+            },
+            end
+        );
         await load.Loop.InvokeAsync(() => load.Drain(resource, client));
         while (!await load.Loop.InvokeAsync(() => client.IsIdle))
             await Task.Delay(Backoff / 10, CancellationToken.None);
@@ -80,17 +88,22 @@ sealed class ModeledApiServer(NodeLoad load, LoopbackCluster cluster, int number
         await load.Loop.InvokeAsync(watch.Close);
     }
 
-    Task WatchQuietAsync(int index, CancellationToken end) => RepeatAsync(index, end, async member =>
-        {
-            using var channel = member.NewChannel();
-            using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: end);
-            await watch.RequestStream.WriteAsync(ApiServerRequests.Watch($"/registry/quiet{index}/", 0), end);
-            while (await watch.ResponseStream.MoveNext(end)) { }
-            return true;
-        });
+    Task WatchQuietAsync(int index, CancellationToken end) =>
+        RepeatAsync(
+            index,
+            async member =>
+            {
+                using var channel = member.NewChannel();
+                using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: end);
+                await watch.RequestStream.WriteAsync(ApiServerRequests.Watch($"/registry/quiet{index}/", 0), end);
+                while (await watch.ResponseStream.MoveNext(end)) { }
+                return true;
+            },
+            end
+        );
 
     /// <summary>Calls the members in turn, once per second, until a call returns <c>false</c>.</summary>
-    async Task RepeatAsync(int turn, CancellationToken end, Func<MemberProcess, Task<bool>> call)
+    async Task RepeatAsync(int turn, Func<MemberProcess, Task<bool>> call, CancellationToken end)
     {
         while (!end.IsCancellationRequested)
         {
