@@ -58,7 +58,7 @@ static class NodesBenchmark
         string[] flags =
         [
             "agent",
-            $"--endpoints={string.Join(',', target.Cluster.Members.Select(member => member.ClientUrl))}",
+            $"--endpoints={target.Cluster[0].ClientUrl}",
             $"--location={Directory.CreateDirectory($"{directory}/backups").FullName}",
             $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
             $"--listen-metrics-urls=http://127.0.0.1:{port}",
