@@ -44,11 +44,11 @@ public sealed class KubeadmInterruptionTests(ITestOutputHelper output)
     public Task A_store_that_does_not_start_is_rolled_back_to_the_kept_data() =>
         MigratingCluster.UseAsync(output, async cluster =>
         {
-            // A foreign file in the copy makes the member reject its data directory.
+            // The member cannot lock the copy if its lock file is a directory.
             using (
                 cluster.First.Start(
-                    $"cd {AgedCluster.DataDirectory}; until [ -e migration/verified ]; do sleep 0.02; done; touch"
-                        + " migration/staged/member/foreign"
+                    $"cd {AgedCluster.DataDirectory}; until [ -e migration/verified ]; do sleep 0.02; done;"
+                        + " cd migration/staged/member; rm -f lock; mkdir lock"
                 )
             )
                 await cluster.KillAtAsync(cluster.Migrate, cluster.First, "the new member to serve");

@@ -74,9 +74,9 @@ public sealed class KubeadmRecoveryTests(ITestOutputHelper output) : IDisposable
                 $"{MigratingCluster.Rollback} --snapshot rollback.db --initial-cluster {guide.Members} --yes";
             var whileServing = await cluster.First.TryAsync(rollback);
             Assert.True(whileServing.ExitCode == 1, $"{whileServing}");
-            // A foreign file makes the member reject its data directory.
+            // A member cannot start if its lock file is a directory.
             foreach (var host in cluster.Hosts)
-                await host.RunAsync($"touch {cluster.DataOf(host)}/member/foreign; kill -KILL $(pidof etcd)");
+                await host.RunAsync($"cd {cluster.DataOf(host)}/member; rm lock; mkdir lock; kill -KILL $(pidof etcd)");
 
             await cluster.KillAtAsync(rollback, cluster.First, "[keep]");
             await cluster.RunAsync(rollback);
@@ -93,7 +93,7 @@ public sealed class KubeadmRecoveryTests(ITestOutputHelper output) : IDisposable
             await host.UntilAsync(
                 $"kubectl --server https://{host.Address}:6443 get --raw '{cached}' >list && ! grep unwanted list"
             );
-            await host.RunAsync($"test -f {cluster.DataOf(host)}/previous-storecluster-*/member/foreign");
+            await host.RunAsync($"test -d {cluster.DataOf(host)}/previous-storecluster-*/member/lock");
         }
     }
 }
