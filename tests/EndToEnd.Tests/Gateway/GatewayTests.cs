@@ -38,8 +38,15 @@ public sealed class GatewayTests
                 reference.SendAsync(exchange, cancellationToken),
                 candidate.SendAsync(exchange, cancellationToken)
             );
-            if (responses[0] != responses[1])
-                differences.AppendLine($"--- {exchange}\nexpected:\n{responses[0]}\nfound:\n{responses[1]}");
+            if (responses[0] == responses[1])
+                continue;
+            // The summary of a run shows only the first lines of a failure, so the lines that are equal come last.
+            var (expected, found) = (responses[0].Split('\n'), responses[1].Split('\n'));
+            differences
+                .AppendLine($"{exchange}")
+                .AppendLine($"only etcd: {string.Join(' ', expected.Except(found))}")
+                .AppendLine($"only {product}: {string.Join(' ', found.Except(expected))}")
+                .AppendLine($"expected:\n{responses[0]}\nfound:\n{responses[1]}");
         }
 
         Assert.True(differences.Length == 0, differences.ToString());

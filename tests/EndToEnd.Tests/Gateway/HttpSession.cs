@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -18,6 +19,9 @@ sealed record HttpExchange(string Method, string TokenMode, int? Lines, string P
 /// <summary>Sends the requests in requests.txt to one member and normalizes the responses for comparison.</summary>
 sealed partial class HttpSession(MemberProcess member) : IDisposable
 {
+    /// <summary>The TTL of the leases in requests.txt, in seconds.</summary>
+    const long GrantedTtl = 1000;
+
     /// <summary>The fields whose values are specific to each server. Only their presence is compared.</summary>
     static readonly string[] ServerSpecificFields =
     [
@@ -47,6 +51,8 @@ sealed partial class HttpSession(MemberProcess member) : IDisposable
     ];
 
     readonly HttpClient http = new() { BaseAddress = new(member.ClientUrl), Timeout = TimeSpan.FromSeconds(10) };
+
+    readonly Stopwatch elapsed = Stopwatch.StartNew();
 
     string token = "";
 
@@ -115,7 +121,7 @@ sealed partial class HttpSession(MemberProcess member) : IDisposable
             .Replace($"127.0.0.1:{member.PeerPort}", "<peer>", StringComparison.Ordinal);
     }
 
-    static void MaskFields(JsonNode json)
+    void MaskFields(JsonNode json)
     {
         if (json is JsonArray list)
         {
@@ -150,12 +156,15 @@ sealed partial class HttpSession(MemberProcess member) : IDisposable
                 && id != "7587862094807437582"
             )
                 fields[name] = "<id>";
-            else if (name == "TTL" && value!.ToString() is "999" or "998" or "997")
-                fields[name] = "1000";
+            else if (name == "TTL" && IsRemainderOfGrantedTtl(long.Parse(value!.ToString())))
+                fields[name] = $"{GrantedTtl}";
             else
                 MaskFields(value!);
         }
     }
+
+    /// <summary>A lease can have aged by at most the duration of this session, which is rounded up.</summary>
+    bool IsRemainderOfGrantedTtl(long ttl) => ttl <= GrantedTtl && ttl >= GrantedTtl - elapsed.Elapsed.TotalSeconds - 1;
 
     [GeneratedRegex("\"token\":\"([^\"]+)\"")]
     private static partial Regex Token();
