@@ -1,3 +1,4 @@
+using Store.Protocol.Backup;
 using Store.Protocol.Replication;
 using Xunit;
 
@@ -40,7 +41,6 @@ public sealed class StandbyBackupTests : IDisposable
         await b.UntilFollowingAsync(await a.Root.PutAsync("discarded"));
         a.Kill();
         await b.RunAsync("promote --force --yes");
-        // The last backup ends at the first revision of an epoch, which has no changes in either history.
         var fork = (await b.UntilRoleAsync(ClusterRole.Primary)).Header.Revision;
         await using var agent = StartAgent(b);
         await agent.WaitForRevisionAsync(fork, Token);
@@ -56,6 +56,26 @@ public sealed class StandbyBackupTests : IDisposable
         await agent.WaitForRevisionAsync(last, Token);
 
         Assert.Equal(["after", "first"], await RestoredKeysAsync());
+    }
+
+    /// <summary>The first revision of an epoch has no changes, so its rows cannot distinguish histories.</summary>
+    [Fact]
+    public async Task Two_epochs_that_begin_at_the_same_revision_have_different_checksums()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (site, _) = sites;
+        var snapshot = await site.SaveSnapshotAsync();
+        List<CopyHeader> headers = [];
+        for (var i = 0; i < 2; i++)
+        {
+            await site.RestoreAsync(snapshot);
+            using var copy = new Backup.BackupClient(site.Root.Invoker).Copy(new() { Full = true }, null, null, Token);
+            Assert.True(await copy.ResponseStream.MoveNext(Token));
+            headers.Add(copy.ResponseStream.Current.Header);
+        }
+
+        Assert.Equal(headers[0].Revision, headers[1].Revision);
+        Assert.NotEqual(headers[0].Checksum, headers[1].Checksum);
     }
 
     public void Dispose() => directory.Delete(recursive: true);
