@@ -81,11 +81,12 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
         var value = candidate.Restored;
         if (key.Containers().FirstOrDefault(deleted.ContainsKey) is { } container)
             return CausedBy(candidate, container);
-        // Few objects name a Namespace or a CRD as their owner, which does not justify reading all existing Secrets.
-        var isWorthReading = PossibleOwnersOf(key).Any(owner => candidate.IsDeleted || !owner.Resource.IsContainer);
-        if (KubernetesObject.IsEncrypted(value) && isWorthReading)
+        // An existing object is read too, because the garbage collector may delete it during or after the restore.
+        if (KubernetesObject.IsEncrypted(value) && PossibleOwnersOf(key).Any())
         {
-            if ((await encrypted.ReadAsync(candidate, revision)).Value is not { } decrypted)
+            var terminating = candidate.IsUnchanged ? null : await encrypted.TerminatingAsync(key, candidate.Current);
+            candidate = candidate with { Current = terminating ?? candidate.Current };
+            if (((await encrypted.ReadAsync(candidate, revision)).Value ?? terminating) is not { } decrypted)
                 return candidate.IsDeleted && !key.Containers().Any(otherContainers.Contains)
                     ? await PresumeAsync(candidate)
                     : null;

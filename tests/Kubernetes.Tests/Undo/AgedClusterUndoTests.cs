@@ -140,6 +140,48 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
     }
 
     [Fact]
+    public async Task An_encrypted_dependent_that_has_not_been_collected_yet_is_part_of_the_plan()
+    {
+        var owner = await cluster.CreateAsync(UndoManifests.Object("v1", "Namespace", null, "slow"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "default", "of-slow", owner));
+        await cluster.RunAsync(
+            """kubectl patch namespace slow -p '{"metadata":{"finalizers":["example.com/hold"]}}';"""
+                + " kubectl delete namespace slow --wait=false"
+        );
+
+        var statuses = await cluster.RestoreAsync("--namespace slow --dry-run");
+
+        Assert.Equal(["adopt"], statuses["secrets/default/of-slow"]);
+        await cluster.RunAsync("""kubectl patch namespace slow -p '{"metadata":{"finalizers":null}}'""");
+        await cluster.RunAsync("kubectl -n default wait --for=delete secret/of-slow --timeout=2m");
+    }
+
+    [Fact]
+    public async Task An_encrypted_dependent_that_is_still_terminating_is_restored_after_a_compaction()
+    {
+        const string Kubectl = "kubectl -n held";
+        await cluster.RunAsync("kubectl create namespace held");
+        var parent = await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "held", "parent"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", "held", "child", parent));
+        await cluster.RunAsync(
+            $$$"""{{{Kubectl}}} patch secret child -p '{"metadata":{"finalizers":["example.com/hold"]}}';"""
+                + $" {Kubectl} delete configmap parent"
+        );
+        await cluster.UntilAsync($"[[ $({Kubectl} get secret child -o jsonpath='{{..deletionTimestamp}}') ]]");
+        await cluster.CompactAsync();
+
+        var statuses = await cluster.RestoreAsync("-n held --resource cm/parent --timeout 1s --yes", exitCode: 1);
+
+        Assert.Equal(["create", "failed"], statuses["secrets/held/child"]);
+        await cluster.RunAsync($$$"""{{{Kubectl}}} patch secret child -p '{"metadata":{"finalizers":null}}'""");
+        await cluster.RestoreAsync("-n held --resource cm/parent --yes");
+        Assert.Equal(
+            "parent",
+            await cluster.RunAsync($"{Kubectl} get secret child -o jsonpath='{{.metadata.ownerReferences[*].name}}'")
+        );
+    }
+
+    [Fact]
     public async Task Names_resolve_as_in_kubectl_and_a_selector_must_match_something()
     {
         await cluster.RunAsync(

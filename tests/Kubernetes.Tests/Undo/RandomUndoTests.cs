@@ -18,7 +18,14 @@ public sealed class RandomUndoTests(UndoCluster cluster, ITestOutputHelper outpu
     [Fact]
     public async Task Every_object_exists_again_or_is_named_as_omitted()
     {
-        foreach (var seed in Seeds.For(fixedCount: 1, newCount: 1, soakCount: 4, regressions: [200466616, 854335902]))
+        foreach (
+            var seed in Seeds.For(
+                fixedCount: 1,
+                newCount: 1,
+                soakCount: 4,
+                regressions: [200466616, 854335902, 299839701]
+            )
+        )
         {
             output.WriteLine(Seeds.Replay(seed));
             var random = new Random(seed);
