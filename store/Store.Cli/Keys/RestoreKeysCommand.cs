@@ -122,7 +122,23 @@ static class RestoreKeysCommand
             request.CheckOnly = step == RestoreStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RestoreAsync(request);
-        }).RunAsync(_ => RestoreObjectsAsync(run, request.To));
+        }).RunAsync(_ => RestoreObjectsAsync(run, request.To), () => FirstObjectAsync(run));
+    }
+
+    static async Task<KubernetesKey?> FirstObjectAsync(HistoryInvocation run)
+    {
+        var first = await run.Connection.RangeAsync(
+            new()
+            {
+                Key = run.Keys.Key,
+                RangeEnd = run.Keys.RangeEnd,
+                Limit = 1,
+                // A standby serves plans, but no linearizable reads.
+                Serializable = true,
+            },
+            CancellationToken.None
+        );
+        return first.Kvs is [var stored] ? KubernetesKey.Of(stored.Key.Span, stored.Value.Span) : null;
     }
 
     static Task<int> RestoreObjectsAsync(HistoryInvocation run, PointInTime? to)

@@ -40,13 +40,22 @@ sealed class RestoreWorkflow(
         isConfirmed = run.Has(Vocabulary.Yes);
 
     /// <param name="onObject">Takes over if the plan contains a Kubernetes object and --raw is not set.</param>
-    public async Task<int> RunAsync(Func<KubernetesKey?, Task<int>> onObject)
+    /// <param name="findSelected">
+    /// Returns an existing object among the selected keys. It can be terminating, unfinished or without its dependents,
+    /// although no key needs to be written.
+    /// </param>
+    public async Task<int> RunAsync(
+        Func<KubernetesKey?, Task<int>> onObject,
+        Func<Task<KubernetesKey?>>? findSelected = null
+    )
     {
         while (true)
         {
             var (plan, found) = await ReadPlanAsync();
             if (plan is null || (plan is { IsEmpty: true, Totals.Ephemeral: > 0 } && !run.Has(Raw)))
                 return await onObject(found);
+            if (plan.IsEmpty && !run.Has(Raw) && findSelected is not null && await findSelected() is { } selected)
+                return await onObject(selected);
             if (!isDryRun && !plan.IsEmpty)
                 await send(RestoreStep.Check, 0).CountAsync();
             if (!isJson)

@@ -182,6 +182,23 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
     }
 
     [Fact]
+    public async Task The_key_of_an_owner_that_exists_again_selects_its_missing_dependents()
+    {
+        await cluster.RunAsync("kubectl create namespace again");
+        var parent = await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "again", "parent"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "ConfigMap", "again", "child", parent));
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync("kubectl -n again delete configmap parent child --ignore-not-found");
+        await cluster.RunAsync("kubectl -n again create configmap parent");
+
+        var statuses = await cluster.RestoreAsync(
+            $"{UndoCluster.Prefix}configmaps/again/parent --at {before} --only-deleted --yes"
+        );
+
+        Assert.Equal(["create", "restored"], statuses["configmaps/again/child"]);
+    }
+
+    [Fact]
     public async Task Names_resolve_as_in_kubectl_and_a_selector_must_match_something()
     {
         await cluster.RunAsync(

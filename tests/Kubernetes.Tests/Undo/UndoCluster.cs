@@ -89,7 +89,7 @@ public sealed class UndoCluster : IAsyncLifetime
     public async Task<ILookup<string, string>> RestoreAsync(string arguments, int? exitCode = 0)
     {
         var result = await TryAsync($"store restore {arguments} -o json");
-        TestContext.Current.TestOutputHelper?.WriteLine($"store restore {arguments}\n{result.Output}{result.Error}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"store restore {arguments}\n{result}");
         Assert.True(exitCode is null || result.ExitCode == exitCode, result.ToString());
         return result
             .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
