@@ -84,8 +84,8 @@ sealed class Dependents(ObjectHistory history, EncryptedValues encrypted, long r
         // An existing object is read too, because the garbage collector may delete it during or after the restore.
         if (KubernetesObject.IsEncrypted(value) && PossibleOwnersOf(key).Any())
         {
-            var terminating = candidate.IsUnchanged ? null : await encrypted.TerminatingAsync(key, candidate.Current);
-            candidate = candidate with { Current = terminating ?? candidate.Current };
+            candidate = await encrypted.RevealDeletionAsync(candidate);
+            var terminating = ObjectHistory.IsTerminating(candidate.Current) ? candidate.Current : null;
             if (((await encrypted.ReadAsync(candidate, revision)).Value ?? terminating) is not { } decrypted)
                 return candidate.IsDeleted && !key.Containers().Any(otherContainers.Contains)
                     ? await PresumeAsync(candidate)

@@ -33,10 +33,10 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
     public async Task<Decryption> ReadAsync(ObjectVersions versions, long revision)
     {
         var key = versions.Key;
+        if (versions.IsUnchanged)
+            return await UnchangedAsync(key);
         if (known.TryGetValue(key, out var decryption))
             return decryption;
-        if (versions.IsUnchanged)
-            return known[key] = new(await ListedAsync(key));
         if (isCompacted || await TypeOfAsync(key) is not { } type)
             return new();
         var (resource, response) = await ListAsync(type, key, revision);
@@ -53,15 +53,24 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
             : null;
 
     /// <summary>
-    /// Returns an existing object as JSON if its stored value is encrypted and it is terminating, or else <c>null</c>.
+    /// Reveals the deletion of an existing encrypted object, which only the API server can see. If the object is
+    /// terminating, its current value is replaced with JSON. The API server is asked later than the store, so the
+    /// garbage collector may also have removed the object by now.
     /// </summary>
-    public async Task<ByteString?> TerminatingAsync(KubernetesKey key, ByteString? current) =>
-        current is not null
-        && KubernetesObject.IsEncrypted(current)
-        && await CurrentAsync(key) is { } live
-        && live.IsTerminating()
-            ? Encode(live)
-            : null;
+    public async Task<ObjectVersions> RevealDeletionAsync(ObjectVersions versions)
+    {
+        var key = versions.Key;
+        if (versions.Current is null || !KubernetesObject.IsEncrypted(versions.Current))
+            return versions;
+        if (versions.IsUnchanged && await UnchangedAsync(key) is { Value: not null })
+            return versions;
+        if (!versions.IsUnchanged && await CurrentAsync(key) is { } live)
+            return live.IsTerminating() ? versions with { Current = Encode(live) } : versions;
+        if (await new ObjectHistory(connection, cancellation).CurrentAsync(key) is not null)
+            return versions;
+        known.Remove(key);
+        return versions with { Current = null, IsUnchanged = false };
+    }
 
     /// <summary>Decrypts a version, or returns <c>null</c>.</summary>
     /// <param name="revision">A revision at which the key had the value.</param>
@@ -101,6 +110,9 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
         );
         return (WithType(list.Body.Items("items").FirstOrDefault(), type), list);
     }
+
+    async Task<Decryption> UnchangedAsync(KubernetesKey key) =>
+        known.GetValueOrDefault(key) ?? (known[key] = new(await ListedAsync(key)));
 
     /// <summary>Reads a current object. Keys arrive in order, so one request serves a whole namespace.</summary>
     async Task<ByteString?> ListedAsync(KubernetesKey key)

@@ -39,8 +39,7 @@ sealed class ObjectSelection(
     {
         var to = await ReadChangedAsync(point ?? await BeforeDeletionAsync());
         foreach (var each in objects.Values.Where(each => !each.IsDeleted && filter.Matches(each.Key)).ToList())
-            if (await encrypted.TerminatingAsync(each.Key, each.Current) is { } terminating)
-                objects[each.Key] = each with { Current = terminating };
+            objects[each.Key] = await encrypted.RevealDeletionAsync(each);
         foreach (var alternative in requiresMatches ? filter.Alternatives() : [])
             await RequireMatchAsync(alternative, to.Revision);
         if (objects.Values.Any(each => each.IsDeleted && (filter.Matches(each.Key) || each.Key == filter.NamespaceKey)))
@@ -131,7 +130,10 @@ sealed class ObjectSelection(
     async Task<long> DeletionRevisionAsync(KubernetesKey key)
     {
         var current = await history.CurrentAsync(key);
-        var isMarked = await encrypted.TerminatingAsync(key, current?.Value) is not null;
+        var isMarked =
+            current is not null
+            && KubernetesObject.IsEncrypted(current.Value)
+            && (await encrypted.CurrentAsync(key)).IsTerminating();
         var name = ObjectText.Title(key);
         var deletion = isMarked
             ? await history.UpdatesAsync(key, current!.ModRevision).FirstOrDefaultAsync(cancellation)

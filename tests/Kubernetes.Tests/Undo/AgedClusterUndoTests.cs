@@ -181,6 +181,33 @@ public sealed class AgedClusterUndoTests(UndoCluster cluster) : IClassFixture<Un
         );
     }
 
+    [Theory]
+    [InlineData("owner")]
+    [InlineData("dependent")]
+    public async Task An_encrypted_object_that_disappears_during_planning_is_created(string name)
+    {
+        var kubectl = $"kubectl -n {name}";
+        await cluster.RunAsync($"kubectl create namespace {name}");
+        var owner = await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", name, "owner"));
+        await cluster.CreateAsync(UndoManifests.Object("v1", "Secret", name, "dependent", owner));
+        await cluster.RunAsync(
+            $$$"""{{{kubectl}}} patch secret owner -p '{"metadata":{"finalizers":["example.com/hold"]}}'"""
+        );
+        var before = await cluster.RevisionAsync();
+        await cluster.RunAsync($"{kubectl} delete secret owner --wait=false");
+        var release = $$$"""{{{kubectl}}} patch secret owner -p '{"metadata":{"finalizers":null}}'""";
+        await using var relay = new ApiServerRelay(cluster, $"/api/v1/namespaces/{name}/secrets", () =>
+            cluster.RunAsync(name == "owner" ? release : $"{kubectl} delete secret dependent")
+        );
+
+        var statuses = await cluster.RestoreAsync(
+            $"-n {name} --resource secret/owner --at {before} --only-deleted --dry-run --kubeconfig {relay.Kubeconfig}"
+        );
+
+        Assert.True(relay.HasChanged);
+        Assert.Equal(["create"], statuses[$"secrets/{name}/{name}"]);
+    }
+
     [Fact]
     public async Task The_key_of_an_owner_that_exists_again_selects_its_missing_dependents()
     {
