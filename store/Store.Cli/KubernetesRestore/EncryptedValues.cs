@@ -54,7 +54,7 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
 
     /// <summary>
     /// Reveals the deletion of an existing encrypted object, which only the API server can see. If the object is
-    /// terminating, its current value is replaced with JSON. The API server is asked later than the store, so the
+    /// terminating, its current value is replaced with JSON. The API server is queried after the store, so the
     /// garbage collector may also have removed the object by now.
     /// </summary>
     public async Task<ObjectVersions> RevealDeletionAsync(ObjectVersions versions)
