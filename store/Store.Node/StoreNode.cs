@@ -41,6 +41,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly DataDirectory data;
     readonly WriteAheadLog log;
     readonly LogWriter writer;
+    readonly CatchUpReader catchUp;
     readonly EngineFlusher flusher;
     readonly HttpDialer dialer;
     readonly PeerNetwork network;
@@ -98,6 +99,7 @@ public sealed class StoreNode : IAsyncDisposable
         if (storage.IsStateLost)
             replica.ReportStateLost();
         Loop = new(replica, writer, network, options, time, logger);
+        catchUp = new(log.CatchUp, Loop, options.SnapshotCatchUpBytes, logger, Fail);
         rebuild = new(data, Loop, time, logger);
         server = new(network, logger);
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.LaggingFollowerLogBytes / 2, logger);
@@ -252,6 +254,7 @@ public sealed class StoreNode : IAsyncDisposable
         // thread.
         Loop.Compaction.Completed = (revision, took) =>
             _ = Task.Run(() => LogCompaction(revision, took), CancellationToken.None);
+        Loop.ReadLog = catchUp.Start;
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
         Loop.InstallSnapshot = accepted =>
         {
@@ -303,7 +306,16 @@ public sealed class StoreNode : IAsyncDisposable
     HistoryTrimmer CreateTrimmer() => new(options, Loop, () => FreeDiskBytes, time, logger);
 
     DiskMonitor CreateDiskMonitor() =>
-        new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, logger);
+        new(
+            data.Reserves,
+            Loop,
+            network.IsConnected,
+            () => Engine.IsBusy,
+            () => Size,
+            Defragment,
+            catchUp.Limit,
+            logger
+        );
 
     /// <summary>Stops the member if a background task fails. Cancellation during shutdown is not a failure.</summary>
     async Task StopOnFailureAsync(Task work)

@@ -21,6 +21,18 @@ public sealed class SeedTests
         Simulate(Seeds.For(fixedCount: 3, newCount: 15, soakCount: 300), members: 3, tenants: true);
 
     [Fact]
+    [AlsoInSoak(Shard.Simulation)]
+    public void Followers_that_catch_up_from_disk_maintain_all_guarantees_under_faults() =>
+        Seeds.Run(Seeds.For(fixedCount: 3, newCount: 20, soakCount: 600), seed => World.Run(
+                new()
+                {
+                    Seed = seed,
+                    Members = seed % 5 == 0 ? 5 : 3,
+                    CatchUp = true,
+                }
+            ));
+
+    [Fact]
     public void The_simulation_exercises_every_stage_of_a_tenant()
     {
         var reports = Enumerable.Range(1, 8).Select(seed => World.Run(new() { Seed = seed, Tenants = true })).ToList();

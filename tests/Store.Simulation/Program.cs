@@ -7,6 +7,7 @@ using Store.Simulation;
 //   --members N    The initial number of members (default 3).
 //   --tenants      Runs with tenants.
 //   --slices       Runs with commands that are applied in slices.
+//   --catch-up     Lets followers catch up from the leader's disk.
 //   --pair P       Runs two clusters, with the scenario Switchover, Failover or Move.
 //   --bug B        A bug to inject, to verify that the checks detect it.
 //   --faults F     The faults to inject, such as Network, Partition, Crash, Pause, Clock, SlowDisk or Membership.
@@ -30,6 +31,7 @@ Parallel.For(seed, seed + count, current =>
                 Members = members,
                 Tenants = args.Contains("--tenants"),
                 Slices = args.Contains("--slices"),
+                CatchUp = args.Contains("--catch-up"),
                 Pair = pair,
                 Faults = faults,
                 Bug = bug,

@@ -1,6 +1,7 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
+using Store.Raft.Hosting;
 using Store.Raft.Log;
 using Store.Raft.Messages;
 using Store.State;
@@ -300,6 +301,8 @@ sealed class SimMember(World world, NodeId id)
             world.Network.Send(message);
         foreach (var to in effects.SnapshotsNeeded)
             SendSnapshot(to);
+        foreach (var read in effects.LogReads)
+            RunAfter(world.DiskDelay(), () => Process(() => Replica.ReportLogRead(read, ReadLog(read.First))));
         if (effects.CompactLog is { } upTo)
             CompactLog(upTo);
         if (effects.FlushEngine)
@@ -317,6 +320,12 @@ sealed class SimMember(World world, NodeId id)
         IsRemoved = true;
         Crash();
     }
+
+    /// <summary>Returns a few entries, or none. As in the WAL, they may include uncommitted ones.</summary>
+    Entry[] ReadLog(LogIndex first) =>
+        first > Replica.Status.Replicated && issued.ContainsKey(first)
+            ? [.. issued.Values.SkipWhile(entry => entry.Index < first).Take(world.Random.Next(30))]
+            : [];
 
     bool TryComplete(ulong request, StoreError error)
     {

@@ -30,6 +30,9 @@ public sealed record SimulationOptions
         init;
     }
 
+    /// <summary>Whether followers can catch up from the leader's disk. Otherwise, snapshots are frequent.</summary>
+    public bool CatchUp { get; init; }
+
     /// <summary>What a second cluster is used for, if there is one. See <see cref="ClusterPair"/>.</summary>
     public PairScenario Pair
     {
@@ -53,6 +56,7 @@ public sealed record SimulationOptions
         $"dotnet run --project tests/Store.Simulation -c Release -- --seed {Seed} --members {Members}"
         + (Tenants ? " --tenants" : "")
         + (Slices ? " --slices" : "")
+        + (CatchUp ? " --catch-up" : "")
         + (Pair == PairScenario.None ? "" : $" --pair {Pair}")
         + (Bug == Bug.None ? "" : $" --bug {Bug}")
         + (Faults == Fault.All ? "" : $" --faults {Faults}");

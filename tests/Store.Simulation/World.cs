@@ -233,6 +233,7 @@ public sealed class World
             {
                 Id = id,
                 MaxAppendBytes = Options.Seed % 2 == 0 ? 1 << 20 : 1,
+                ReadsCompactedEntries = Options.CatchUp,
                 InjectOldTermCommitBug = Options.Bug == Bug.CommitOldTermByCounting,
                 InjectTransferDropBug = Options.Bug == Bug.DropForwardedInTransfer,
             },

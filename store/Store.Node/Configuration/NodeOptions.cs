@@ -46,6 +46,9 @@ public record NodeOptions
     public bool StrictReconfigCheck { get; init; } = true;
     public int MaxLearners { get; init; } = 1;
     public long SnapshotCatchUpEntries { get; init; } = 5_000;
+
+    /// <summary>The limit in bytes for the WAL segments that are retained for members that are behind.</summary>
+    public long SnapshotCatchUpBytes { get; init; } = 4L << 30;
     public const long DefaultQuotaBytes = 2L << 30;
 
     /// <summary>The storage quota in bytes. Zero or a negative value disables the quota.</summary>
@@ -106,6 +109,7 @@ public record NodeOptions
                 HeartbeatTicks = 1,
                 MaxUncommittedBytes = Memory.Log,
                 MaxInflightBytes = Memory.Inflight,
+                ReadsCompactedEntries = SnapshotCatchUpBytes > 0,
             },
             Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
             Namespace = PeerNamespace,

@@ -169,6 +169,8 @@ public sealed class ReplicaLoop : INode, IDisposable
     /// </summary>
     internal Action<NodeId> SendSnapshot { get; set; } = _ => { };
 
+    internal Action<LogRead> ReadLog { get; set; } = _ => { };
+
     internal Action<SnapshotMetadata> InstallSnapshot { get; set; } = _ => { };
 
     internal Action FlushEngine { get; set; } = () => { };
@@ -430,6 +432,8 @@ public sealed class ReplicaLoop : INode, IDisposable
 
     void StartBackgroundWork(Effects effects)
     {
+        foreach (var read in effects.LogReads)
+            ReadLog(read);
         foreach (var id in effects.SnapshotsNeeded)
             SendSnapshotUnlessSuspect(id);
         if (effects.Restore is { } snapshot)

@@ -16,6 +16,7 @@ namespace Store.Node.Maintenance;
 /// </summary>
 /// <param name="isEngineBusy">Returns whether RocksDB is flushing or compacting.</param>
 /// <param name="defragment">Blocks until the engine has released the space of deleted rows.</param>
+/// <param name="limitLog">Receives the free bytes of the WAL's file system after each measurement.</param>
 sealed class DiskMonitor(
     IReadOnlyList<DiskReserve> reserves,
     ReplicaLoop loop,
@@ -23,6 +24,7 @@ sealed class DiskMonitor(
     Func<bool> isEngineBusy,
     Func<StoreSize> size,
     Action defragment,
+    Action<long> limitLog,
     ILogger logger
 )
 {
@@ -67,6 +69,7 @@ sealed class DiskMonitor(
         foreach (var reserve in reserves)
             reserve.Refill(IsEngineBusy);
         var headrooms = reserves.Select(reserve => reserve.Measure()).ToList();
+        limitLog(headrooms[^1].Bytes);
         var wasLow = isLow;
         isLow = isLow ? !headrooms.TrueForAll(each => each.IsSufficient) : headrooms.Exists(each => each.IsLow);
         var lowest = headrooms.MinBy(each => each.Bytes);

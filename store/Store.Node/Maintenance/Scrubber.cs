@@ -126,7 +126,7 @@ sealed class Scrubber(
     /// <summary>
     /// Verifies the WAL. Corrupt segments are discarded instead of rewritten. The current term and vote are written to
     /// a new segment, and the older segments are deleted once the state machine has flushed their entries. Replication
-    /// is not affected, because followers are served from the in-memory log.
+    /// is not affected, except that a follower that needs a corrupt record receives a snapshot.
     /// </summary>
     void ScrubLog(ScrubReader reader)
     {

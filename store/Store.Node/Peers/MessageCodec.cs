@@ -33,7 +33,7 @@ static class MessageCodec
                 Begin(frames, FrameType.AppendRejected, m, m.Rejected.Value, m.HintIndex.Value, m.HintTerm.Value);
                 break;
             case Message.Heartbeat m:
-                Begin(frames, FrameType.Heartbeat, m, m.Commit.Value, m.ReadContext);
+                Begin(frames, FrameType.Heartbeat, m, m.Commit.Value, m.ReadContext, m.Replicated.Value);
                 break;
             case Message.HeartbeatReply m:
                 Begin(frames, FrameType.HeartbeatReply, m, m.ReadContext);
@@ -113,7 +113,10 @@ static class MessageCodec
                 new(reader.ReadUInt64()),
                 new(reader.ReadUInt64())
             ),
-            FrameType.Heartbeat => new Message.Heartbeat(from, to, term, new(reader.ReadUInt64()), reader.ReadUInt64()),
+            FrameType.Heartbeat => new Message.Heartbeat(from, to, term, new(reader.ReadUInt64()), reader.ReadUInt64())
+            {
+                Replicated = new(reader.ReadUInt64()),
+            },
             FrameType.HeartbeatReply => new Message.HeartbeatReply(from, to, term, reader.ReadUInt64()),
             FrameType.PreVote => new Message.PreVote(
                 from,

@@ -257,6 +257,12 @@ sealed class Leader : Role
 
     public override void ReportUnreachable(NodeId id) => replicator.Find(id)?.Unreachable();
 
+    public override void ReportLogRead(LogRead read, IReadOnlyList<Entry> entries)
+    {
+        replicator.OnLogRead(read, entries);
+        needsFlush = true;
+    }
+
     public override void ReportSnapshotCreated(NodeId id, LogIndex index) =>
         replicator.Find(id)?.SnapshotCreated(index);
 

@@ -1,3 +1,5 @@
+using Store.Raft.Hosting;
+using Store.Raft.Log;
 using Store.Raft.Membership;
 using Store.Raft.Messages;
 using Store.Raft.Tracking;
@@ -102,6 +104,40 @@ sealed class LogReplicator
         }
     }
 
+    /// <summary>Sends the entries that the host has read, unless the member no longer needs them.</summary>
+    public void OnLogRead(LogRead read, IReadOnlyList<Entry> entries)
+    {
+        if (Find(read.Follower) is not { } member)
+            return;
+        member.AwaitsLogRead = false;
+        if (member.State != ProgressState.Replicate || member.Next != read.First)
+            return;
+        if (entries.Count == 0)
+            RequestSnapshot(member);
+        // The rest is in memory, and the disk may have an older version of it.
+        var rest = entries.TakeWhile(entry => entry.Index <= node.Log.StartIndex).ToArray().AsSpan();
+        while (!rest.IsEmpty && member.CanSendEntries && node.Log.KnownTermAt(member.Next - 1) is { } previousTerm)
+            rest = rest[SendCompacted(member, previousTerm, rest)..];
+    }
+
+    /// <summary>Sends one append, and returns the number of its entries.</summary>
+    int SendCompacted(Progress member, Term previousTerm, ReadOnlySpan<Entry> entries)
+    {
+        var (count, bytes) = (0, 0L);
+        foreach (var entry in entries)
+        {
+            if (count > 0 && bytes + entry.SizeBytes > node.Options.MaxAppendBytes)
+                break;
+            Invariant.Require(
+                entry.Index == member.Next + (ulong)count && entry.Term == node.Log.KnownTermAt(entry.Index),
+                "the disk has the committed version of an entry"
+            );
+            (count, bytes) = (count + 1, bytes + entry.SizeBytes);
+        }
+        Send(member, previousTerm, entries[..count].ToArray(), bytes);
+        return count;
+    }
+
     /// <summary>
     /// Sends a heartbeat to every member. The commit index is capped at <see cref="Progress.Match"/>, because the
     /// follower's log may still contain another leader's entries after that index. Unlike appends, heartbeats have no
@@ -109,6 +145,10 @@ sealed class LogReplicator
     /// </summary>
     public void SendHeartbeats(ulong readRound)
     {
+        var replicated = node.Commit;
+        foreach (var member in members)
+            replicated = LogIndex.Min(replicated, member.Match);
+        node.ReplicatedTo(replicated);
         foreach (var member in members)
             SendHeartbeat(member, readRound);
     }
@@ -141,16 +181,24 @@ sealed class LogReplicator
     void SendHeartbeat(Progress member, ulong readRound)
     {
         var commit = LogIndex.Min(member.Match, node.Commit);
-        node.Send(new Message.Heartbeat(node.Id, member.Id, node.Term, commit, readRound));
+        node.Send(
+            new Message.Heartbeat(node.Id, member.Id, node.Term, commit, readRound) { Replicated = node.Replicated }
+        );
     }
 
     bool TrySend(Progress member)
     {
         var log = node.Log;
         var previous = member.Next - 1;
-        if (log.TermAt(previous) is not { } previousTerm || NeedsInitialConfig(member, previous))
+        var term = node.Options.ReadsCompactedEntries ? log.KnownTermAt(previous) : log.TermAt(previous);
+        if (term is not { } previousTerm || NeedsInitialConfig(member, previous))
         {
             RequestSnapshot(member);
+            return false;
+        }
+        if (previous < log.StartIndex)
+        {
+            CatchUp(member, previousTerm);
             return false;
         }
         var entries = member.CanSendEntries ? log.Slice(member.Next, log.LastIndex, node.Options.MaxAppendBytes) : [];
@@ -163,11 +211,28 @@ sealed class LogReplicator
         if (!shouldSend)
             return false;
 
+        Send(member, previousTerm, entries, log.BytesBetween(previous, last));
+        return true;
+    }
+
+    /// <summary>Serves a member that needs compacted entries. A probe carries none and needs no read.</summary>
+    void CatchUp(Progress member, Term previousTerm)
+    {
+        if (member.State == ProgressState.Probe || member.IsAppendForced)
+            Send(member, previousTerm, [], bytes: 0);
+        if (member is not { State: ProgressState.Replicate, Active: true, CanSendEntries: true, AwaitsLogRead: false })
+            return;
+        member.AwaitsLogRead = true;
+        node.RequestLogRead(new(member.Id, member.Next));
+    }
+
+    void Send(Progress member, Term previousTerm, Entry[] entries, long bytes)
+    {
+        var previous = member.Next - 1;
         node.Send(
             new Message.AppendEntries(node.Id, member.Id, node.Term, previous, previousTerm, node.Commit, entries)
         );
-        member.Sent(entries.Length, log.BytesBetween(previous, last), node.Commit);
-        return true;
+        member.Sent(entries.Length, bytes, node.Commit);
     }
 
     /// <summary>

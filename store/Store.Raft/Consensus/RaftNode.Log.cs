@@ -25,6 +25,8 @@ public sealed partial class RaftNode
 
     internal LogIndex AppliedIndex { get; private set; }
 
+    internal LogIndex Replicated { get; private set; }
+
     /// <summary>Whether a snapshot has been accepted but not yet installed in the state machine.</summary>
     bool RestorePending => AppliedIndex < Log.StartIndex;
 
@@ -33,6 +35,8 @@ public sealed partial class RaftNode
         Invariant.Require(index <= Log.LastIndex);
         Commit = LogIndex.Max(Commit, index);
     }
+
+    internal void ReplicatedTo(LogIndex index) => Replicated = LogIndex.Max(Replicated, LogIndex.Min(index, Commit));
 
     internal void HandleAppend(Message.AppendEntries append)
     {
@@ -72,6 +76,7 @@ public sealed partial class RaftNode
             return;
         }
         CommitTo(heartbeat.Commit);
+        ReplicatedTo(heartbeat.Replicated);
         // This response need not wait for the disk. It asserts only that this member has not voted for a newer leader
         // so far, which can be determined from the in-memory state.
         Send(new Message.HeartbeatReply(Id, heartbeat.From, Term, heartbeat.ReadContext));

@@ -9,6 +9,7 @@ public sealed partial class RaftNode
 {
     List<Message> messages = [];
     List<ReadState> reads = [];
+    List<LogRead> logReads = [];
     List<NodeId> snapshotsNeeded = [];
     SnapshotMetadata? restore;
 
@@ -24,6 +25,7 @@ public sealed partial class RaftNode
         || IsDirty
         || CommittedThrough > applyingIndex
         || reads.Count > 0
+        || logReads.Count > 0
         || snapshotsNeeded.Count > 0
         || restore is not null;
 
@@ -46,6 +48,7 @@ public sealed partial class RaftNode
             Messages = Drain(ref messages),
             Committed = committed,
             Reads = Drain(ref reads),
+            LogReads = Drain(ref logReads),
             SnapshotsNeeded = Drain(ref snapshotsNeeded),
             Restore = restore,
         };
@@ -83,6 +86,8 @@ public sealed partial class RaftNode
     }
 
     internal void CompleteRead(ulong context, LogIndex index) => reads.Add(new(context, index));
+
+    internal void RequestLogRead(LogRead read) => logReads.Add(read);
 
     internal void RequestSnapshot(NodeId id) => snapshotsNeeded.Add(id);
 

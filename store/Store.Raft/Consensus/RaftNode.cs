@@ -75,7 +75,10 @@ public sealed partial class RaftNode
             Config,
             role.Followers,
             Recovery
-        );
+        )
+        {
+            Replicated = Replicated,
+        };
 
     /// <summary>Advances the logical clock by one heartbeat interval.</summary>
     public void Tick()
@@ -212,6 +215,13 @@ public sealed partial class RaftNode
     /// member.
     /// </summary>
     public void ReportSnapshot(NodeId id, LogIndex index, bool delivered) => role.ReportSnapshot(id, index, delivered);
+
+    /// <summary>Completes one of <see cref="Ready.LogReads"/>.</summary>
+    /// <param name="entries">
+    /// Any number of consecutive entries from <see cref="LogRead.First"/> onward. If there are none, the follower
+    /// receives a snapshot.
+    /// </param>
+    public void ReportLogRead(LogRead read, IReadOnlyList<Entry> entries) => role.ReportLogRead(read, entries);
 
     /// <summary>
     /// Returns the highest index up to which the log can be compacted. The most recent applied entries are retained, up

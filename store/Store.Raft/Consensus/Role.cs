@@ -1,4 +1,5 @@
 using Store.Raft.Hosting;
+using Store.Raft.Log;
 using Store.Raft.Messages;
 
 namespace Store.Raft.Consensus;
@@ -72,6 +73,8 @@ abstract class Role(RaftNode node)
     public virtual LogIndex RetainAfter(long maxBytes) => Node.AppliedIndex;
 
     public virtual void ReportUnreachable(NodeId id) { }
+
+    public virtual void ReportLogRead(LogRead read, IReadOnlyList<Entry> entries) { }
 
     public virtual void ReportSnapshotCreated(NodeId id, LogIndex index) { }
 

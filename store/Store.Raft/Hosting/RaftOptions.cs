@@ -35,6 +35,9 @@ public sealed record RaftOptions
     /// <summary>The maximum total size of the committed entries in one <see cref="Ready"/>, in bytes.</summary>
     public int MaxCommittedBytes { get; init; } = 16 << 20;
 
+    /// <summary>Whether the host serves <see cref="Ready.LogReads"/>, which can make a snapshot unnecessary.</summary>
+    public bool ReadsCompactedEntries { get; init; }
+
     /// <summary>
     /// Injects a bug that the simulator must detect: the leader commits entries from earlier terms by counting replicas
     /// (Raft, figure 8).

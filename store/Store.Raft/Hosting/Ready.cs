@@ -35,6 +35,12 @@ public sealed record Ready
     public IReadOnlyList<ReadState> Reads { get; init; } = [];
 
     /// <summary>
+    /// The compacted entries that followers need. The host looks for them on disk, and must then call
+    /// <see cref="RaftNode.ReportLogRead"/>.
+    /// </summary>
+    public IReadOnlyList<LogRead> LogReads { get; init; } = [];
+
+    /// <summary>
     /// The followers that need entries that are no longer in the log. For each of them, the host creates and streams a
     /// snapshot and then calls <see cref="RaftNode.ReportSnapshot"/>.
     /// </summary>
@@ -73,6 +79,9 @@ public sealed record PersistRequest(
 /// <param name="Context">The context that was passed to <see cref="RaftNode.ReadIndex"/>.</param>
 public readonly record struct ReadState(ulong Context, LogIndex Index);
 
+/// <summary>A request for committed entries, starting at <paramref name="First"/>.</summary>
+public readonly record struct LogRead(NodeId Follower, LogIndex First);
+
 public enum RaftRole
 {
     Follower,
@@ -98,6 +107,12 @@ public sealed record RaftStatus(
     RecoveryPhase Recovery = RecoveryPhase.None
 )
 {
+    /// <summary>
+    /// The index up to which all members are known to have had the log. It never decreases, so it is not affected by a
+    /// member that joins or loses its log. Such a member starts from a snapshot.
+    /// </summary>
+    public LogIndex Replicated { get; init; }
+
     /// <summary>
     /// Returns the keepalive messages that can be sent on the member's behalf while it is too busy applying entries to
     /// process input. The messages are safe even if this status is outdated, because they carry no commit index and no

@@ -18,6 +18,7 @@ sealed class RaftLog
     /// </summary>
     Sums[] sums = new Sums[MinCapacity];
     readonly EntryFootprint footprint = new();
+    readonly CompactedTerms compacted = new();
     int head;
     int count;
     Sums sumsAtStart;
@@ -27,6 +28,7 @@ sealed class RaftLog
     {
         StartIndex = start.Index;
         StartTerm = start.Term;
+        compacted.Restart(StartIndex, StartTerm);
         Append(entries, 0);
     }
 
@@ -60,6 +62,9 @@ sealed class RaftLog
             return StartTerm;
         return index > StartIndex && index <= LastIndex ? entries[SlotOf(index)].Term : null;
     }
+
+    /// <summary>Like <see cref="TermAt"/>, but also covers the entries that were compacted since the start.</summary>
+    public Term? KnownTermAt(LogIndex index) => index < StartIndex ? compacted.At(index) : TermAt(index);
 
     /// <summary>
     /// Returns the total size in bytes of the entries in a range. The range excludes the <paramref name="after"/> index
@@ -144,7 +149,7 @@ sealed class RaftLog
     }
 
     /// <summary>
-    /// Discards all entries up to and including the given index. Only the term of the last discarded entry is retained.
+    /// Discards all entries up to and including the given index. Only their terms are retained.
     /// </summary>
     public void Compact(LogIndex upTo)
     {
@@ -154,7 +159,10 @@ sealed class RaftLog
         var discardedSums = SumsThrough(upTo);
         var discarded = (int)(upTo.Value - StartIndex.Value);
         for (var i = 0; i < discarded; i++)
+        {
+            compacted.Add(entries[Slot(i)]);
             entries[Slot(i)] = null!;
+        }
         head = Slot(discarded);
         count -= discarded;
         StartIndex = upTo;
@@ -174,6 +182,7 @@ sealed class RaftLog
         lastSlice = [];
         StartIndex = snapshot.Index;
         StartTerm = snapshot.Term;
+        compacted.Restart(StartIndex, StartTerm);
     }
 
     /// <summary>
@@ -221,24 +230,24 @@ sealed class RaftLog
     /// cannot match at any skipped index. A single round trip can therefore skip all terms that the other log lacks.
     /// For example, a leader whose entries have the terms [1, 3, 3, 3, 3] probes index 5, which has term 3. A follower
     /// with the terms [1, 3, 3, 4, 4] responds with index 3 and term 3, which is where the logs match. The search stops
-    /// at the start of the log, which is committed and therefore always matches.
+    /// at the first entry whose term is known.
     /// </summary>
     public (LogIndex Index, Term Term) LastNotAfter(LogIndex from, Term term)
     {
         from = LogIndex.Min(from, LastIndex);
-        if (from <= StartIndex)
-            return (from, from == StartIndex ? StartTerm : Term.Zero);
-        var low = StartIndex.Value;
+        if (from < compacted.First)
+            return (from, Term.Zero);
+        var low = compacted.First.Value;
         var high = from.Value;
         while (low < high)
         {
             var middle = high - ((high - low) / 2);
-            if (TermAt(new(middle)) <= term)
+            if (KnownTermAt(new(middle)) <= term)
                 low = middle;
             else
                 high = middle - 1;
         }
-        return (new(low), TermAt(new(low))!.Value);
+        return (new(low), KnownTermAt(new(low))!.Value);
     }
 
     LogIndex LastWithin(LogIndex from, LogIndex through, long maxBytes)

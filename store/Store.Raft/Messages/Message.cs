@@ -69,7 +69,14 @@ public abstract record Message(NodeId From, NodeId To, Term Term)
     /// The ReadIndex round for which this heartbeat confirms leadership (Raft dissertation §6.4), or zero.
     /// </param>
     public sealed record Heartbeat(NodeId From, NodeId To, Term Term, LogIndex Commit, ulong ReadContext)
-        : Message(From, To, Term);
+        : Message(From, To, Term)
+    {
+        /// <summary>
+        /// The leader's <see cref="Hosting.RaftStatus.Replicated"/>. Followers keep the later entries too, because any
+        /// of them can be the leader when an absent member returns.
+        /// </summary>
+        public LogIndex Replicated { get; init; }
+    }
 
     public sealed record HeartbeatReply(NodeId From, NodeId To, Term Term, ulong ReadContext) : Message(From, To, Term);
 

@@ -63,6 +63,9 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
     /// </summary>
     public bool IsAppendForced { get; private set; }
 
+    /// <summary>Whether the host is reading compacted entries for the member.</summary>
+    public bool AwaitsLogRead { get; set; }
+
     public bool Paused =>
         State switch
         {

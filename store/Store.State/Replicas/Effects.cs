@@ -30,6 +30,9 @@ public sealed record Effects
     public IReadOnlyList<IMessage> Leases { get; init; } = [];
     public IReadOnlyList<NodeId> SnapshotsNeeded { get; init; } = [];
 
+    /// <summary>The reads from the WAL that the host must complete with <see cref="Replica.ReportLogRead"/>.</summary>
+    public IReadOnlyList<LogRead> LogReads { get; init; } = [];
+
     /// <summary>
     /// The received snapshot from which the host must restore the storage engine. No entries are applied until the host
     /// calls <see cref="Replica.Restored"/>.

@@ -323,6 +323,9 @@ public sealed class Replica
         raft.ReportUnreachable(id);
     }
 
+    /// <inheritdoc cref="RaftNode.ReportLogRead"/>
+    public void ReportLogRead(LogRead read, IReadOnlyList<Entry> entries) => raft.ReportLogRead(read, entries);
+
     /// <inheritdoc cref="RaftNode.ReportSnapshotCreated"/>
     public void ReportSnapshotCreated(NodeId id, LogIndex index) => raft.ReportSnapshotCreated(id, index);
 
@@ -468,6 +471,7 @@ public sealed class Replica
             Replies = replies.Take(),
             Reads = reads.TakeReplies(),
             SnapshotsNeeded = outbox.TakeSnapshotTargets(ready),
+            LogReads = ready.LogReads,
             Tokens = tokens.Take(),
             Leases = leaseResponses.Take(),
             Restore = ready.Restore,

@@ -48,7 +48,12 @@ sealed class UncachedFileStream : Stream
     public override long Position
     {
         get => fetched - buffered.Length;
-        set => throw new NotSupportedException();
+        set
+        {
+            fetched = value - value % Alignment;
+            Fetch();
+            buffered = buffered[Math.Min((int)(value % Alignment), buffered.Length)..];
+        }
     }
 
     public override int Read(Span<byte> buffer)

@@ -11,8 +11,17 @@ sealed class SegmentRemover : IDisposable
 {
     Task running = Task.CompletedTask;
 
-    /// <summary>Queues segments for deletion. Rethrows the exception if an earlier deletion failed.</summary>
-    internal void Remove(string directory, IReadOnlyList<string> oldestFirst)
+    /// <summary>Queues a segment for deletion. Rethrows the exception if an earlier operation failed.</summary>
+    internal void Remove(string path) => Queue(() => ObsoleteFile.Remove(path, () =>
+            {
+                Disk.Try(path, "cannot be deleted", () => File.Delete(path));
+                Disk.SyncDirectory(Path.GetDirectoryName(path)!);
+            }));
+
+    /// <summary>Like <see cref="Remove"/>, but keeps the content under a name that is not part of the WAL.</summary>
+    internal void Rename(string path, string newPath) => Queue(() => Disk.Rename(path, newPath));
+
+    void Queue(Action operation)
     {
         if (running.IsFaulted)
             running.GetAwaiter().GetResult();
@@ -20,12 +29,7 @@ sealed class SegmentRemover : IDisposable
             before =>
             {
                 before.GetAwaiter().GetResult();
-                foreach (var path in oldestFirst)
-                    ObsoleteFile.Remove(path, () =>
-                    {
-                        Disk.Try(path, "cannot be deleted", () => File.Delete(path));
-                        Disk.SyncDirectory(directory);
-                    });
+                operation();
             },
             CancellationToken.None,
             TaskContinuationOptions.LongRunning,

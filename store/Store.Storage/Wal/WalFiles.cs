@@ -31,6 +31,7 @@ static class WalFiles
             var path in Segment
                 .List(directory)
                 .Select(segment => segment.Path)
+                .Concat(CatchUpLog.RetainedIn(directory))
                 .Append(SegmentPreparer.TemporaryPathIn(directory))
         )
             Disk.Try(path, "cannot be deleted", () => File.Delete(path));

@@ -35,6 +35,9 @@ sealed class WalRecovery
     HardState hardState;
     string? notice;
 
+    /// <summary>The lowest index among the entries that the current record leaves in the log.</summary>
+    LogIndex? firstAdded;
+
     /// <summary>
     /// Whether earlier segments have been deleted. If so, the log starts at the position in the opening record of the
     /// first remaining segment.
@@ -55,7 +58,8 @@ sealed class WalRecovery
     StorageException? discontinuity;
 
     internal IReadOnlyList<(ulong Number, string Path)> Files { get; private set; } = [];
-    internal SegmentHeader NewestHeader { get; private set; }
+    internal IReadOnlyList<SegmentHeader> Headers { get; private set; } = [];
+    internal RecordRuns Runs { get; } = new();
     internal WalTail Tail { get; private set; }
 
     /// <summary>The bytes of the last intact record, which immediately precedes <see cref="Tail"/>.</summary>
@@ -92,7 +96,7 @@ sealed class WalRecovery
         }
         if (recovery.discontinuity is { } damage)
             throw damage;
-        recovery.NewestHeader = headers[^1];
+        recovery.Headers = headers;
         // A large write syncs its hard state before its last entries, so after a crash the commit index can be past the
         // end of the log. Lowering the commit index is safe, because the stored value is only a hint and advances again
         // later.
@@ -166,6 +170,9 @@ sealed class WalRecovery
             ApplyItems(image, offset, reading.Payload, isFirst: offset == Frame.Sector);
             last = offset;
             offset = offset + reading.Size;
+            if (firstAdded is { } first && discontinuity is null)
+                Runs.Add(new(image.Header.Number, image.Header.Salt, last, offset, sequence, first, LastIndex));
+            firstAdded = null;
             sequence++;
         }
         NextSequence = sequence;
@@ -272,7 +279,7 @@ sealed class WalRecovery
                 isCompacted = false;
                 discontinuity = null;
                 lastConfig = start.Config;
-                entries.Clear();
+                ClearEntries();
                 InvalidateOpeningsAfter(start.Index);
                 break;
             case FrameItem.Opening:
@@ -293,7 +300,7 @@ sealed class WalRecovery
             start = point;
             isCompacted = point.Index > LogIndex.Zero;
             discontinuity = null;
-            entries.Clear();
+            ClearEntries();
         }
         else if (point.Index != LastIndex || point.Term != LastTerm)
             throw WalCorruption.At(
@@ -305,9 +312,17 @@ sealed class WalRecovery
         openings.Add((point.Index, true));
     }
 
+    void ClearEntries()
+    {
+        entries.Clear();
+        Runs.Clear();
+        firstAdded = null;
+    }
+
     void ApplyEntries(ref FrameReader reader, SegmentImage image, int offset)
     {
         var (first, count) = reader.EntriesHeader();
+        firstAdded = LogIndex.Min(first, firstAdded ?? first);
         if (discontinuity is null)
             TruncateAt(first, image, offset);
         for (var i = 0; i < count; i++)

@@ -93,6 +93,12 @@ public sealed class WriteAheadLog : IDisposable
     LogPosition durable;
     LogPosition written;
     LogIndex? truncatedAfter;
+
+    /// <summary>Whether the current record resets the log to a snapshot.</summary>
+    bool isRestart;
+
+    /// <summary>The lowest index among the entries that the current record leaves in the log.</summary>
+    LogIndex? firstAdded;
     StorageException? failure;
 
     WriteAheadLog(
@@ -106,6 +112,7 @@ public sealed class WriteAheadLog : IDisposable
         this.directory = directory;
         this.options = options;
         this.preparer = preparer;
+        CatchUp = new(directory, remover, recovery?.Runs ?? new());
         nextSequence = recovery?.NextSequence ?? 1;
         if (recovery is null)
         {
@@ -118,8 +125,11 @@ public sealed class WriteAheadLog : IDisposable
             ? new(content.HardState, last.Index, last.Term, recovery.LastConfig)
             : new(content.HardState, content.Start.Index, content.Start.Term, recovery.LastConfig);
         for (var i = 0; i < recovery.Files.Count; i++)
-            segments.Add(new(recovery.Files[i].Path, recovery.Openings[i].PreviousIndex, recovery.Openings[i].Valid));
-        active = Segment.Open(recovery.Files[^1].Path, recovery.NewestHeader, recovery.Tail.Offset);
+        {
+            var (previous, isValid) = recovery.Openings[i];
+            segments.Add(new(recovery.Files[i].Path, recovery.Headers[i], previous, isValid));
+        }
+        active = Segment.Open(recovery.Files[^1].Path, recovery.Headers[^1], recovery.Tail.Offset);
         if (options.Sync)
         {
             // Sync the recovered content, because it is treated as durable from now on. If the previous process was
@@ -133,6 +143,9 @@ public sealed class WriteAheadLog : IDisposable
         if (options.Sync)
             active.StartDirectAppends();
     }
+
+    /// <summary>The reader of old entries, which can be used from any thread.</summary>
+    public CatchUpLog CatchUp { get; }
 
     /// <summary>Opens or creates the WAL in the directory.</summary>
     /// <exception cref="StorageException">
@@ -208,8 +221,8 @@ public sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Deletes the segments that contain no entries after the given index. The storage engine must already be durable
-    /// up to that index.
+    /// Removes the segments that contain no entries after the given index, and passes them to <see cref="CatchUp"/>.
+    /// The storage engine must already be durable up to that index.
     /// </summary>
     public void Compact(LogIndex upTo)
     {
@@ -219,7 +232,8 @@ public sealed class WriteAheadLog : IDisposable
         var keepFrom = segments.FindLastIndex(segment => segment.Valid && segment.PreviousIndex <= upTo);
         if (keepFrom <= 0)
             return;
-        remover.Remove(directory, segments.Take(keepFrom).Select(segment => segment.Path).ToList());
+        foreach (var segment in segments.Take(keepFrom))
+            CatchUp.Retire(segment.Header.Number, segment.Header.SegmentBytes);
         segments.RemoveRange(0, keepFrom);
     }
 
@@ -259,6 +273,7 @@ public sealed class WriteAheadLog : IDisposable
         {
             frame.Add(FrameItem.Start, snapshot);
             RecordTruncation(snapshot.Index);
+            (isRestart, firstAdded) = (true, null);
             written = written with { LastIndex = snapshot.Index, LastTerm = snapshot.Term, Config = snapshot.Config };
         }
         if (request.HardState is { } hardState)
@@ -282,6 +297,7 @@ public sealed class WriteAheadLog : IDisposable
         if (entries[from].Index <= written.LastIndex)
             RecordTruncation(entries[from].Index - 1);
         frame.Add(entries, from, to);
+        firstAdded = LogIndex.Min(entries[from].Index, firstAdded ?? entries[from].Index);
         written = written with { LastIndex = entries[to - 1].Index, LastTerm = entries[to - 1].Term };
     }
 
@@ -326,12 +342,25 @@ public sealed class WriteAheadLog : IDisposable
         active.Append(bytes);
         options.Written?.Invoke(bytes.Length, Stopwatch.GetElapsedTime(started));
         Sync(active);
+        ReportRecord(bytes.Length);
         nextSequence++;
         durable = written;
         InvalidateOpenings();
         frame.Clear();
         if (active.UsedBytes > active.Header.SegmentBytes / 2 && preparer.IsIdle)
             preparer.Begin(options.SegmentBytes);
+    }
+
+    void ReportRecord(int bytes)
+    {
+        var (header, end) = (active.Header, active.UsedBytes);
+        CatchUp.OnWritten(
+            isRestart,
+            firstAdded is { } first
+                ? new(header.Number, header.Salt, end - bytes, end, nextSequence, first, written.LastIndex)
+                : null
+        );
+        (isRestart, firstAdded) = (false, null);
     }
 
     void Sync(Segment segment)
@@ -391,7 +420,7 @@ public sealed class WriteAheadLog : IDisposable
             throw;
         }
         nextSequence++;
-        segments.Add(new(path, durable.LastIndex, Valid: true));
+        segments.Add(new(path, segment.Header, durable.LastIndex, Valid: true));
         return segment;
     }
 
@@ -412,5 +441,5 @@ public sealed class WriteAheadLog : IDisposable
     /// <c>false</c> if the entry at that index has been overwritten. The log can then no longer start with this
     /// segment, because its initial term would be wrong.
     /// </param>
-    readonly record struct SegmentOpening(string Path, LogIndex PreviousIndex, bool Valid);
+    readonly record struct SegmentOpening(string Path, SegmentHeader Header, LogIndex PreviousIndex, bool Valid);
 }

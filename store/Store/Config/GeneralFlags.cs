@@ -17,9 +17,16 @@ static class GeneralFlags
         Number(
                 "snapshot-catchup-entries",
                 "5000",
-                "Number of Raft log entries retained so that slow followers can catch up."
+                "Number of Raft log entries retained in memory so that slow followers can catch up."
             )
             .WithApply((options, flag) => options with { SnapshotCatchUpEntries = flag.InRange(0, int.MaxValue) }),
+        Size(
+                "snapshot-catchup-bytes",
+                "4GiB",
+                "Maximum size of the WAL segments retained on disk for members that are further behind. They take at"
+                    + " most half of the free space. With 0, such members receive a snapshot."
+            )
+            .WithApply((options, flag) => options with { SnapshotCatchUpBytes = flag.Size }),
         Number(
                 "quota-backend-bytes",
                 "0",

@@ -61,9 +61,16 @@ sealed class Host : IAsyncDisposable
 
     ProcessStartInfo MemberProgram()
     {
-        // Short logs and intervals make snapshots, scrubs and progress notifications frequent.
+        // Short logs and intervals make snapshots, scrubs and progress notifications frequent. The first host always
+        // sends snapshots, and the others serve followers from their WAL.
         string[] tuning = cluster.Options.IsStore
-            ? ["--snapshot-catchup-entries=100", "--scrub-interval=5s", "--watch-progress-notify-interval=500ms"]
+            ?
+            [
+                "--snapshot-catchup-entries=100",
+                $"--snapshot-catchup-bytes={(Index == 0 ? "0" : "64MiB")}",
+                "--scrub-interval=5s",
+                "--watch-progress-notify-interval=500ms",
+            ]
             : ["--snapshot-count=1000", "--experimental-watch-progress-notify-interval=500ms"];
         var program = Program([
             $"--name={Name}",

@@ -81,7 +81,13 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
     /// snapshot transfer would require another snapshot.
     /// </summary>
     static Task<LoopbackCluster> StartAsync(params string[] flags) =>
-        LoopbackCluster.StartAsync(Product.Store, 1, Cancellation, null, ["--snapshot-catchup-entries=50", .. flags]);
+        LoopbackCluster.StartAsync(
+            Product.Store,
+            1,
+            Cancellation,
+            null,
+            ["--snapshot-catchup-entries=50", "--snapshot-catchup-bytes=0", .. flags]
+        );
 
     static async Task<(MemberProcess Learner, ulong Id)> AddAsync(LoopbackCluster cluster)
     {

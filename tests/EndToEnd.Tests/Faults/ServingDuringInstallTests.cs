@@ -25,6 +25,7 @@ public sealed class ServingDuringInstallTests
             Token,
             null,
             "--snapshot-catchup-entries=1",
+            "--snapshot-catchup-bytes=0",
             "--memory-budget=256MiB",
             "--election-timeout=2000"
         );

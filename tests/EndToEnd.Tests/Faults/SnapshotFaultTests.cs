@@ -52,7 +52,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 : Enum.GetValues<Fault>();
             if (Cycles is not null)
                 random.Shuffle(faults);
-            string[] flags = ["--snapshot-catchup-entries=5", "--memory-budget=256MiB"];
+            string[] flags = ["--snapshot-catchup-entries=5", "--snapshot-catchup-bytes=0", "--memory-budget=256MiB"];
             await using var cluster = LoopbackCluster.Create(Product.Store, 3, directory: null, flags);
             try
             {

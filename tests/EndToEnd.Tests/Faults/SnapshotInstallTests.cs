@@ -34,6 +34,7 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
             cancellationToken,
             null,
             "--snapshot-catchup-entries=50",
+            "--snapshot-catchup-bytes=0",
             // Avoid leader changes, because the test looks for snapshot messages in this leader's log output.
             "--election-timeout=2000"
         );

@@ -24,7 +24,8 @@ public sealed class BitRotTests
             3,
             Token,
             null,
-            "--snapshot-catchup-entries=2"
+            "--snapshot-catchup-entries=2",
+            "--snapshot-catchup-bytes=0"
         );
         var leader = await cluster.LeaderAsync(Token);
         var behind = cluster.Members.First(member => member != leader);

@@ -267,6 +267,7 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
                 tls: true,
                 CancellationToken.None,
                 "--snapshot-catchup-entries=1",
+                "--snapshot-catchup-bytes=0",
                 "--memory-budget=256MiB",
                 "--election-timeout=2000"
             );

@@ -123,7 +123,9 @@ sealed class TestCluster
             Invariant.Require(steps < 100_000, "the cluster must stabilize");
             Settle();
             ServeSnapshots();
-            if (!DeliverOne())
+            var readers = members.Values.Where(member => member.LogReads.Count > 0).ToList();
+            readers.ForEach(member => member.ServeLogReads(maxEntries: 20));
+            if (!DeliverOne() && readers.Count == 0)
                 return;
         }
     }

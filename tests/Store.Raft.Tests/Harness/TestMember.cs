@@ -53,6 +53,21 @@ sealed class TestMember
 
     public List<NodeId> SnapshotsNeeded { get; } = [];
 
+    public List<LogRead> LogReads { get; } = [];
+
+    /// <summary>The index after which compacted entries can be read.</summary>
+    public LogIndex RetainedAfter { get; set; }
+
+    public void ServeLogReads(int maxEntries)
+    {
+        foreach (var read in LogReads)
+        {
+            var entries = applied.Where(entry => entry.Index >= read.First && read.First > RetainedAfter);
+            Node.ReportLogRead(read, [.. entries.Take(maxEntries)]);
+        }
+        LogReads.Clear();
+    }
+
     /// <summary>
     /// Processes one Ready batch by queuing its disk write and applying its committed entries. The caller must send the
     /// messages in the returned batch.
@@ -68,6 +83,7 @@ sealed class TestMember
             Apply(entry);
         Reads.AddRange(ready.Reads);
         SnapshotsNeeded.AddRange(ready.SnapshotsNeeded);
+        LogReads.AddRange(ready.LogReads);
         return ready;
     }
 
@@ -87,6 +103,7 @@ sealed class TestMember
         Disk.Crash(written);
         Reads.Clear();
         SnapshotsNeeded.Clear();
+        LogReads.Clear();
         Node = Start(random);
     }
 

@@ -22,7 +22,7 @@ sealed class RandomWalk
     int commands;
     LogEnd? lastRemoval;
 
-    public RandomWalk(int seed)
+    public RandomWalk(int seed, bool readsCompactedEntries)
     {
         cluster = new(voters: seed % 4 == 0 ? 5 : 3, seed, o =>
             o with
@@ -30,6 +30,7 @@ sealed class RandomWalk
                 MaxAppendBytes = 100,
                 MaxInflightAppends = 3,
                 MaxCommittedBytes = 150,
+                ReadsCompactedEntries = readsCompactedEntries,
             }
         );
         random = cluster.Random;
@@ -59,6 +60,11 @@ sealed class RandomWalk
             (RandomWeight(2), () => RandomMember().Node.ReportUnreachable(RandomMember().Id)),
             (RandomWeight(2), () => RandomMember().Node.Campaign()),
         ];
+        if (readsCompactedEntries)
+            actions.AddRange(
+                (40, () => RandomMember().ServeLogReads(maxEntries: random.Next(8))),
+                (RandomWeight(5), Compact)
+            );
         weights = actions.Sum(a => a.Weight);
     }
 

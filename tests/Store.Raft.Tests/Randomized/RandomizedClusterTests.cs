@@ -4,14 +4,18 @@ namespace Store.Raft.Tests;
 [AlsoInSoak(Shard.Models)]
 public sealed class RandomizedClusterTests
 {
-    [Fact]
-    public void Raft_safety_holds_under_message_loss_reordering_crashes_and_membership_changes()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Raft_safety_holds_under_message_loss_reordering_crashes_and_membership_changes(
+        bool readsCompactedEntries
+    )
     {
         var seeds = Seeds.For(fixedCount: 150, newCount: 250, soakCount: 4_000, regressions: [147886937, 179481611]);
         var committed = 0;
         Seeds.Run(seeds, seed =>
         {
-            var walk = new RandomWalk(seed);
+            var walk = new RandomWalk(seed, readsCompactedEntries);
             walk.Run(steps: 2_500);
             Interlocked.Add(ref committed, walk.CommittedCount);
         });

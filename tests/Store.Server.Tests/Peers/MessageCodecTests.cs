@@ -23,7 +23,7 @@ public sealed class MessageCodecTests
             new Message.VoteReply(From, To, Term, false),
             new Message.AppendAccepted(From, To, Term, new(9)),
             new Message.AppendRejected(From, To, Term, new(9), new(8), new(3)),
-            new Message.Heartbeat(From, To, Term, new(4), ulong.MaxValue),
+            new Message.Heartbeat(From, To, Term, new(4), ulong.MaxValue) { Replicated = new(3) },
             new Message.HeartbeatReply(From, To, Term, 12),
             new Message.TimeoutNow(From, To, Term),
             new Message.RecoveryRequest(From, To, Term, 13),

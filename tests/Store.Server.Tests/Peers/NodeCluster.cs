@@ -75,6 +75,7 @@ sealed class NodeCluster : IAsyncDisposable
             HeartbeatIntervalMs = 20,
             ElectionTimeoutMs = 400,
             SnapshotCatchUpEntries = 50,
+            SnapshotCatchUpBytes = 0,
             Integrity = Integrity,
             StrictReconfigCheck = StrictReconfigCheck,
         };
