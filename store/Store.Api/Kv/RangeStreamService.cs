@@ -63,6 +63,7 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
     /// <summary>Sends one chunk. Returns <c>false</c> if the client has disconnected.</summary>
     async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RangePageWriter pages, RpcCall call)
     {
+        call.Stream!.ThrowIfStopped();
         var writer = call.Http.Response.BodyWriter;
         var timeout = flow.SendTimeout;
         // Only the last chunk includes the header and the count.

@@ -263,7 +263,12 @@ public static class EtcdMethods
             {
                 Subject = ReadName,
             },
-            new ServerStream<LeaderRequest>(observers.ObserveAsync, readsQueue, UntypedErrors, "election/observe")
+            new ServerStream<LeaderRequest>(
+                observers.ObserveAsync,
+                readsQueue,
+                UntypedErrors | Endless,
+                "election/observe"
+            )
             {
                 Subject = ReadName,
             },
@@ -296,7 +301,7 @@ public static class EtcdMethods
                 Flow = FlowClass.Exempt,
                 Audit = AuditPolicy.None,
             },
-            new ServerStream<HealthCheckRequest>(health.WatchAsync, Public, Standard | WithoutState)
+            new ServerStream<HealthCheckRequest>(health.WatchAsync, Public, Standard | WithoutState | Endless)
             {
                 Audit = AuditPolicy.None,
             },

@@ -43,6 +43,9 @@ public enum MethodTraits
     /// trigger alerts that are based on those metrics.
     /// </summary>
     Unmetered = 1 << 7,
+
+    /// <summary>A server stream that never completes, so a shutdown ends it at once, like a duplex stream.</summary>
+    Endless = 1 << 8,
 }
 
 /// <summary>Specifies how flow control treats a call.</summary>

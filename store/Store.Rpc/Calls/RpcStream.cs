@@ -58,6 +58,9 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     public CancellationToken Ended { get; }
 
+    /// <summary>The token after whose cancellation no further message is started.</summary>
+    public CancellationToken Stopped { get; set; }
+
     /// <summary>
     /// The reason why the stream was terminated, or <c>null</c> if it is still open or was closed by its handler.
     /// </summary>
@@ -97,6 +100,14 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
     /// <exception cref="RpcException">The caller has lost a permission since the stream was authorized.</exception>
     public void ThrowIfRevoked() => Authorization?.ThrowIfRevoked();
 
+    /// <summary>Must be called before each message by a handler that writes to the response body itself.</summary>
+    /// <exception cref="RpcException">The server is stopping, and the time to complete the call has passed.</exception>
+    public void ThrowIfStopped()
+    {
+        if (Stopped.IsCancellationRequested)
+            throw StatusMapping.ToException(StoreError.Stopped);
+    }
+
     public async ValueTask<RpcResult> ReceiveAsync(CancellationToken cancellationToken)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
@@ -116,6 +127,7 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
     /// <summary>Sends a message. It is translated in place for a tenant, so it must not be used again.</summary>
     public Task WriteAsync(IMessage message, CancellationToken cancellationToken)
     {
+        ThrowIfStopped();
         Keyspace.TranslateResponse(message);
         metrics?.Sent();
         TrafficMetrics.SentBytes.Add(message.CalculateSize());

@@ -10,7 +10,7 @@ namespace Store.Rpc.Pipeline;
 /// rebuilt, replays its log, or has no leader. Open streams are terminated when the server stops, the leader is lost,
 /// or data corruption is detected.
 /// </summary>
-sealed class PreconditionStage(INode node, FairLimiter scans, LeaderLossMonitor leaderLoss, CancellationToken stopping)
+sealed class PreconditionStage(INode node, FairLimiter scans, LeaderLossMonitor leaderLoss, Shutdown shutdown)
     : RpcStage
 {
     /// <summary>Validating a larger transaction is a scan, because each put is compared with each deletion.</summary>
@@ -22,7 +22,9 @@ sealed class PreconditionStage(INode node, FairLimiter scans, LeaderLossMonitor 
             return default;
         // Register the cancellation tokens before checking the member's state, so that a concurrent state change cannot
         // be missed.
-        stream.EndWhen(StoreError.Stopped, stopping);
+        var isEndless = call.Method.IsDuplex || call.Method.Has(MethodTraits.Endless);
+        stream.EndWhen(StoreError.Stopped, isEndless ? shutdown.Started : shutdown.Overdue);
+        stream.Stopped = shutdown.GraceEnded;
         if (!call.Method.Has(MethodTraits.WithoutState))
             stream.EndWhen(StoreError.MemberRebuilding, node.StateInvalidated);
         var error = CheckMember(call);

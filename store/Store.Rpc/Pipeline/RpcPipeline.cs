@@ -15,12 +15,11 @@ namespace Store.Rpc.Pipeline;
 /// <summary>The settings of the request pipeline.</summary>
 /// <param name="MaxRequestBytes">The maximum size of a request that is written to the Raft log, in bytes.</param>
 /// <param name="MaxMessageBytes">The maximum size of any gRPC message, in bytes.</param>
-/// <param name="Stopping">The token that is canceled when the server shuts down, which terminates all streams.</param>
 public sealed record PipelineOptions(
     int MaxRequestBytes,
     int MaxMessageBytes,
     SlowLogOptions SlowLog,
-    CancellationToken Stopping
+    Shutdown Shutdown
 )
 {
     public MemberRole Role { get; init; } = MemberRole.WithoutSites;
@@ -47,7 +46,7 @@ public sealed class RpcPipeline(
         new AuditStage(audit),
         new FlowControlStage(node, flow),
         new DecodingStage(),
-        new PreconditionStage(node, flow.Scheduler.Scans, leaderLoss, options.Stopping),
+        new PreconditionStage(node, flow.Scheduler.Scans, leaderLoss, options.Shutdown),
         new RoleStage(node, options.Role),
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),

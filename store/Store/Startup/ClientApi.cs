@@ -97,12 +97,9 @@ static class ClientApi
             host.Lifetime.ApplicationStopping
         );
         var running = new RunningRequests();
-        var settings = new PipelineOptions(
-            options.MaxRequestBytes,
-            options.MaxMessageBytes,
-            options.Warnings,
-            host.Lifetime.ApplicationStopping
-        )
+        var shutdown = new Shutdown(host.Lifetime.ApplicationStopping);
+        host.Lifetime.ApplicationStopped.Register(shutdown.Dispose);
+        var settings = new PipelineOptions(options.MaxRequestBytes, options.MaxMessageBytes, options.Warnings, shutdown)
         {
             Role = role,
         };

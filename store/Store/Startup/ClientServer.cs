@@ -94,9 +94,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         builder.WebHost.UseKestrelCore();
         builder.Services.AddSingleton<IConnectionListenerFactory, SharedPortListenerFactory>();
-        // Watches are closed immediately at shutdown. Other in-flight requests complete within their own timeouts or
-        // are aborted.
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Shutdown.Timeout);
         return builder;
     }
 

@@ -11,6 +11,36 @@ public class RangeStreamTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task After_SIGTERM_a_stream_completes_or_ends_with_a_status_between_two_chunks(bool isReadInTime)
+    {
+        const int Keys = 2_000;
+        await using var store = await MemberProcess.StartSingleAsync();
+        using var channel = Open(store);
+        var kv = new KV.KVClient(channel);
+        await FillAsync(kv, Keys, valueBytes: 20_000);
+        using var call = kv.RangeStream(new() { Key = Text("k"), RangeEnd = Text("l") }, cancellationToken: Token);
+        Assert.True(await call.ResponseStream.MoveNext(Token));
+        var received = call.ResponseStream.Current.RangeResponse.Kvs.Count;
+
+        var stopping = store.StopAsync();
+        await store.WaitForLogAsync("closing etcd server");
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            await foreach (var chunk in call.ResponseStream.ReadAllAsync(Token))
+            {
+                received += chunk.RangeResponse.Kvs.Count;
+                await Task.Delay(isReadInTime ? 0 : 400, Token);
+            }
+        });
+
+        Assert.Equal(isReadInTime, received == Keys);
+        Assert.Equal(isReadInTime ? null : "etcdserver: server stopped", (failure as RpcException)?.Status.Detail);
+        Assert.Equal(0, await stopping);
+    }
+
     [Fact]
     public async Task Chunks_merge_into_the_unary_response_and_only_the_last_chunk_has_a_header()
     {
