@@ -35,6 +35,7 @@ sealed record Options
           --pods-per-node N     With --nodes, the number of pods on each node (default: 10).
           --gpu-nodes           With --nodes, make each Node 55 KB instead of 10 KB.
           --restarts            With --nodes, restart an API server, and then each member in turn.
+          --connections N       Open this many connections to one member at once.
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
           --endurance MINUTES   With --keys, measure write stalls under a steady load with compaction instead. The
@@ -112,6 +113,7 @@ sealed record Options
         || (
             Keys.Count == 0
             && Nodes.Count == 0
+            && Connections == 0
             && Revisions == 0
             && LargeCommandKeys == 0
             && !Kubernetes
@@ -127,6 +129,7 @@ sealed record Options
     public TimeSpan NodesDuration { get; init; } = TimeSpan.FromMinutes(10);
     public int PodsPerNode { get; init; } = 10;
     public bool GpuNodes { get; init; }
+    public int Connections { get; init; }
     public bool Restarts { get; init; }
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
@@ -233,6 +236,7 @@ sealed record Options
             "--idle" => this with { IdleDuration = Seconds(value) },
             "--large-command-keys" => this with { LargeCommandKeys = int.Parse(value, CultureInfo.InvariantCulture) },
             "--nodes" => this with { Nodes = Numbers(value) },
+            "--connections" => this with { Connections = Numbers(value)[0] },
             "--minutes" => this with { NodesDuration = Seconds(value) * 60 },
             "--pods-per-node" => this with { PodsPerNode = int.Parse(value, CultureInfo.InvariantCulture) },
             "--keys" => this with { Keys = Numbers(value) },

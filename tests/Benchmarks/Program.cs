@@ -55,6 +55,8 @@ try
         Console.WriteLine(await new ReplicationBenchmark(options).RunAsync(stop.Token));
     if (options.Nodes.Count > 0)
         Console.WriteLine(await NodesBenchmark.RunAsync(options, stop.Token));
+    if (options.Connections > 0)
+        Console.WriteLine(await ConnectionsBenchmark.RunAsync(options, stop.Token));
     if (options.Revisions > 0)
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.LargeCommandKeys > 0)
