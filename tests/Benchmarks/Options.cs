@@ -35,6 +35,8 @@ sealed record Options
           --pods-per-node N     With --nodes, the number of pods on each node (default: 10).
           --gpu-nodes           With --nodes, make each Node 55 KB instead of 10 KB.
           --restarts            With --nodes, restart an API server, and then each member in turn.
+          --operations          With --nodes, add a member, take a backup and restore it. The run continues until
+                                they are complete.
           --connections N       Open this many connections to one member at once.
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
@@ -131,6 +133,7 @@ sealed record Options
     public bool GpuNodes { get; init; }
     public int Connections { get; init; }
     public bool Restarts { get; init; }
+    public bool Operations { get; init; }
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -214,6 +217,7 @@ sealed record Options
             "--large-commands" => this with { LargeCommandKeys = 200_000 },
             "--kubernetes" => this with { Kubernetes = true },
             "--gpu-nodes" => this with { GpuNodes = true },
+            "--operations" => this with { Operations = true },
             "--restarts" => this with { Restarts = true },
             "--tenants" => this with { Tenants = 100 },
             _ => null,

@@ -1,7 +1,6 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
-using Store.Raft.Hosting;
 using Store.Raft.Log;
 using Store.Raft.Messages;
 using Store.State;

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Benchmarks;
 
 /// <summary>Sums up what the members consume, across their restarts.</summary>
-sealed class MemberUsage(LoopbackCluster cluster)
+sealed class MemberUsage(IReadOnlyList<MemberProcess> members)
 {
     readonly Dictionary<int, (TimeSpan First, TimeSpan Last)> cpuByProcess = [];
     readonly Dictionary<int, int> snapshotsByProcess = [];
@@ -23,7 +23,7 @@ sealed class MemberUsage(LoopbackCluster cluster)
     public void Sample()
     {
         var isFirst = cpuByProcess.Count == 0;
-        foreach (var member in cluster.Members.Where(member => member.IsRunning))
+        foreach (var member in members.Where(member => member.IsRunning))
         {
             var cpu = member.Cpu();
             var first = isFirst ? cpu : cpuByProcess.GetValueOrDefault(member.ProcessId).First;

@@ -22,7 +22,7 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
     static readonly TimeSpan Absence = TimeSpan.FromSeconds(15);
 
     readonly CancellationToken stop = end.Token;
-    readonly MemberUsage usage = new(target.Cluster);
+    readonly MemberUsage usage = new([.. target.Cluster.Members]);
     readonly NodeLoad load = new(
         new(target.Cluster, end.Token),
         [
@@ -34,6 +34,9 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
         new()
     );
     readonly List<Task> background = [];
+
+    /// <summary>The initial members. The operations add another one for a while.</summary>
+    MemberProcess[] Members { get; } = [.. target.Cluster.Members];
 
     TimeSpan CompactionInterval => TimeSpan.FromMinutes(Math.Min(5, options.NodesDuration.TotalMinutes / 2));
 
@@ -62,10 +65,10 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
                 await StartApiServerAsync(number, number == 0 ? restart.Token : stop);
             background.AddRange(CompactAsync(), GrantLeasesAsync());
             await load.Loop.InvokeAsync(load.Start);
-            await MeasureAsync(WarmUp);
-            var restarts = options.Restarts ? RestartAsync(restart) : Task.CompletedTask;
-            background.Add(restarts);
-            return await MeasureAndDrainAsync(restarts);
+            await MeasureAsync(WarmUp, Task.CompletedTask);
+            var disturbances = DisturbAsync(restart);
+            background.Add(disturbances);
+            return await MeasureAndDrainAsync(disturbances);
         }
         finally
         {
@@ -102,29 +105,27 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
         Log($"{target.Contender}: an API server listed in {Stopwatch.GetElapsedTime(started).TotalSeconds:N1} s");
     }
 
-    async Task<NodesResult> MeasureAndDrainAsync(Task restarts)
+    async Task<NodesResult> MeasureAndDrainAsync(Task<string> disturbances)
     {
         var (started, generator) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         usage.Sample();
-        var (total, hasKeptUp) = await MeasureAsync(options.NodesDuration, usage.Sample);
+        var (total, hasKeptUp) = await MeasureAsync(options.NodesDuration, disturbances, usage.Sample);
         var elapsed = Stopwatch.GetElapsedTime(started);
         var generatorCores = (Environment.CpuUsage.TotalTime - generator) / elapsed;
         await load.Loop.InvokeAsync(load.Stop);
         var missed = await DrainAsync();
         total.Add(await load.Loop.InvokeAsync(() => load.TakePeriod(isLast: true)));
-        if (hasKeptUp)
-        {
-            await restarts;
-            foreach (var member in target.Cluster.Members)
-                await usage.CountSnapshotsAsync(member, stop);
-        }
-        return new(target.Contender, nodes, total, missed, usage, elapsed, generatorCores, hasKeptUp);
+        foreach (var member in Members.Where(_ => hasKeptUp))
+            await usage.CountSnapshotsAsync(member, stop);
+        var operations = hasKeptUp ? await disturbances : "";
+        return new(target.Contender, nodes, total, missed, usage, elapsed, generatorCores, hasKeptUp, operations);
     }
 
-    async Task<(LoadPeriod Total, bool HasKeptUp)> MeasureAsync(TimeSpan duration, Action? sample = null)
+    /// <summary>Measures for the duration, and then until <paramref name="work"/> has completed.</summary>
+    async Task<(LoadPeriod Total, bool HasKeptUp)> MeasureAsync(TimeSpan duration, Task work, Action? sample = null)
     {
         var (total, started) = (new LoadPeriod(), Stopwatch.GetTimestamp());
-        while (Stopwatch.GetElapsedTime(started) < duration)
+        while (Stopwatch.GetElapsedTime(started) < duration || !work.IsCompleted)
         {
             await Task.Delay(Period, stop);
             await Task.WhenAll(background.Where(task => task.IsFaulted));
@@ -154,13 +155,23 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
         }
     }
 
+    /// <summary>Runs the selected restarts and operations, and returns the durations of the operations.</summary>
+    async Task<string> DisturbAsync(CancellationTokenSource apiServer)
+    {
+        if (options.Restarts)
+            await RestartAsync(apiServer);
+        return options.Operations
+            ? await new AdministrativeOperations(target, nodes * options.PodsPerNode, stop).RunAsync()
+            : "";
+    }
+
     async Task RestartAsync(CancellationTokenSource apiServer)
     {
         await Task.Delay(options.NodesDuration / 10, stop);
         await apiServer.CancelAsync();
         await StartApiServerAsync(0, stop);
         await Task.Delay(options.NodesDuration / 5, stop);
-        foreach (var member in target.Cluster.Members)
+        foreach (var member in Members)
         {
             await usage.CountSnapshotsAsync(member, stop);
             Log($"{target.Contender}: stopping {member.Name}");
@@ -211,7 +222,7 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
     async Task<T?> CallAsync<T>(Func<ChannelBase, AsyncUnaryCall<T>> call)
         where T : class
     {
-        foreach (var member in target.Cluster.Members.Where(member => member.IsRunning))
+        foreach (var member in Members.Where(member => member.IsRunning))
         {
             try
             {

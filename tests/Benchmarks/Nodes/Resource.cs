@@ -6,8 +6,9 @@ namespace Benchmarks;
 /// <summary>The objects of one resource type in a modeled cluster, and the schedule of their writes.</summary>
 sealed class Resource
 {
-    const int BurstWrites = 1_000,
-        BurstPeriodSeconds = 10;
+    public const int BurstWrites = 1_000;
+
+    const int BurstPeriodSeconds = 10;
 
     /// <summary>The multiplier that permutes 64-bit numbers, so that writes are not in the order of keys.</summary>
     const ulong ScatterMultiplier = 0x9E3779B97F4A7C15;
