@@ -29,7 +29,10 @@ sealed class WatchOutput(
     SendTimeout sendTimeout
 ) : IDisposable
 {
-    const int FlushThresholdBytes = 32 << 10;
+    const int SmallFlushBytes = 32 << 10;
+
+    /// <summary>A batch of 512 KiB and one event of the default maximum size fit into gRPC's default 4 MiB.</summary>
+    const int MaxScale = 8;
 
     /// <summary>
     /// The maximum size of an event that needs no memory permit, in bytes. Without permits, a client could open
@@ -42,6 +45,7 @@ sealed class WatchOutput(
 
     readonly WatchFrames frames = new(identity);
     FairLimiter.Permit permit;
+    long lastEventBytes;
 
     public GrpcMetrics? Metrics { get; init; }
 
@@ -53,6 +57,23 @@ sealed class WatchOutput(
 
     /// <summary>Whether a memory permit is currently held for the events being written.</summary>
     public bool HasMemoryPermit { get; private set; }
+
+    /// <summary>The factor for the size of the next batch, and for the sizes that need no memory permit.</summary>
+    public int Scale { get; private set; } = 1;
+
+    /// <summary>The size above which a batch must wait for a memory permit, in bytes.</summary>
+    public long MaxPullBytes => HasMemoryPermit ? long.MaxValue : Scale * SmallBatchBytes;
+
+    /// <summary>A scaled batch is flushed once, because fewer flushes are its purpose.</summary>
+    bool IsFlushDue => frames.Length >= (Scale == 1 ? SmallFlushBytes : Scale * SmallBatchBytes);
+
+    /// <summary>
+    /// Makes room for twice the previous batch. Each flush waits for several threads, so on a busy member, batches of a
+    /// fixed size would deliver fewer events than are written, and the stream would never catch up.
+    /// </summary>
+    /// <param name="hasSpareMemory">Whether the member can afford that the client leaves a large batch unread.</param>
+    public void ChooseScale(bool hasSpareMemory) =>
+        Scale = hasSpareMemory ? (int)Math.Min(1 + 2 * lastEventBytes / SmallEventBytes, MaxScale) : 1;
 
     /// <summary>
     /// Reserves memory for the largest possible event. Call this method before reading events from disk, because each
@@ -81,7 +102,8 @@ sealed class WatchOutput(
         CancellationToken cancellationToken
     )
     {
-        if (HasMemoryPermit && eventBytes <= SmallBatchBytes && !responses.Exists(HasLargeEvent))
+        lastEventBytes = eventBytes > 0 ? eventBytes : lastEventBytes;
+        if (HasMemoryPermit && eventBytes <= Scale * SmallBatchBytes && !responses.Exists(HasLargeEvent))
             Release();
         var raft = status();
         for (var i = 0; i < responses.Count; i++)
@@ -103,7 +125,7 @@ sealed class WatchOutput(
                 )
             )
                 return false;
-            if (frames.Length >= FlushThresholdBytes && !await FlushAsync(cancellationToken))
+            if (IsFlushDue && !await FlushAsync(cancellationToken))
                 return false;
         }
         // The transport now has its own copy of the bytes. Release the events, so that they do not also stay in memory
@@ -132,7 +154,7 @@ sealed class WatchOutput(
 
     bool HasLargeEvent(WatchReply response) =>
         response.Events is { } events
-        && events.Any(change => frames.EventFieldBytes(change, response.WithPrevious) > SmallEventBytes);
+        && events.Any(change => frames.EventFieldBytes(change, response.WithPrevious) > Scale * SmallEventBytes);
 
     async ValueTask<bool> WriteFragmentsAsync(WatchReply response, RaftStatus raft, CancellationToken cancellationToken)
     {
@@ -171,7 +193,7 @@ sealed class WatchOutput(
         for (var i = fragment.First; i < end; i++)
         {
             var size = frames.EventFieldBytes(events[i], response.WithPrevious);
-            if (size > SmallEventBytes && !HasMemoryPermit)
+            if (size > Scale * SmallEventBytes && !HasMemoryPermit)
             {
                 // Flush the earlier responses so that they are not delayed by the wait for memory.
                 if (!await FlushAsync(cancellationToken))
@@ -179,7 +201,7 @@ sealed class WatchOutput(
                 await ReserveMemoryAsync(size, cancellationToken);
             }
             frames.WriteEvent(events[i], response.WithPrevious);
-            if (frames.Length >= FlushThresholdBytes && !await FlushAsync(cancellationToken))
+            if (IsFlushDue && !await FlushAsync(cancellationToken))
                 return false;
         }
         return true;

@@ -42,8 +42,6 @@ public sealed class WatchService(
             () => stream.IsAuthorized && !stream.IsOutdated()
         )
         {
-            Limiter = flow.Scheduler.Seats.For(http),
-
             WatchLimit = new(call, node),
             ScanLimiter = flow.Scheduler.Scans.For(http),
             Memory = call.Connection?.Memory,

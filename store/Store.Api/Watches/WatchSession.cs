@@ -69,16 +69,13 @@ sealed class WatchSession : IDisposable
         stream = feed.Open(limits, wake.Set);
     }
 
-    /// <summary>
-    /// The limiter from which each iteration of the session loop acquires a permit. It gives a client with thousands of
-    /// streams the same share of capacity as any other client.
-    /// </summary>
-    public ClientLimiter Limiter { get; init; }
-
     /// <summary>The watch limit of the client's tenant, or <c>null</c> for no limit.</summary>
     public TenantWatchLimit? WatchLimit { get; init; }
 
-    /// <summary>The limiter for iterations that read from disk or have many matches.</summary>
+    /// <summary>
+    /// The limiter for iterations that read from disk or have many matches. Other iterations take no turn, because they
+    /// are short, and must not wait behind the writes of their own client, which produce more events.
+    /// </summary>
     public ClientLimiter ScanLimiter { get; init; }
 
     /// <summary>
@@ -139,7 +136,7 @@ sealed class WatchSession : IDisposable
             else if (stream.PostponedBytes > 0)
                 await output.ReserveMemoryAsync(stream.PostponedBytes, cancellationToken);
             bool more;
-            using (await (isScan ? ScanLimiter : Limiter).AcquireAsync(cancellationToken))
+            using (isScan ? await ScanLimiter.AcquireAsync(cancellationToken) : default)
                 more = RunIteration();
             if (stream.IsOverloaded)
                 throw StatusMapping.ToException(StoreError.TooManyRequests);
@@ -198,12 +195,8 @@ sealed class WatchSession : IDisposable
         readsDisk = !output.HasMemoryPermit && stream.ReadsDisk(history);
         if (readsDisk)
             return true;
-        var more = stream.Pull(
-            history,
-            responses,
-            output.HasMemoryPermit ? long.MaxValue : WatchOutput.SmallBatchBytes,
-            isQuick: !isScan
-        );
+        output.ChooseScale(Memory?.HasSpare == true);
+        var more = stream.Pull(history, responses, output.MaxPullBytes, isQuick: !isScan, output.Scale);
         ChargeWatchers();
         readsDisk = more && stream.ReadsDisk(history);
         return more || inbox.Reader.TryPeek(out _);

@@ -51,6 +51,9 @@ public sealed class ClientMemory(long maxBytes)
     /// <summary>Whether only the margin for data that clients send in advance is left.</summary>
     public bool IsFull => Bytes > SharedBytes;
 
+    /// <summary>Whether so much is free that responses may use more than they need, in order to be faster.</summary>
+    public bool HasSpare => Bytes < maxBytes / 4;
+
     long SharedBytes => maxBytes / 8 * 7;
 
     /// <summary>Returns whether the client of a connection is below its threshold.</summary>

@@ -52,6 +52,9 @@ public sealed class ConnectionMemory(
     /// <summary>Whether request data arrives faster than requests take or discard it, and memory runs out.</summary>
     public bool IsOverrun => clientMemory.IsFull && Measure().UnreservedBytes >= ReportThresholdBytes;
 
+    /// <inheritdoc cref="ClientMemory.HasSpare"/>
+    public bool HasSpare => clientMemory.HasSpare;
+
     public MemoryPool<byte> MemoryPool => this;
 
     /// <summary>

@@ -36,7 +36,7 @@ public sealed class Scheduler
         Passwords = new FairLimiter(new FairLimits(threads, threads), time) { ChargesTime = true };
     }
 
-    /// <summary>A unary call holds its seats until it ends. A stream takes one for each step.</summary>
+    /// <summary>A unary call holds its seats until it ends.</summary>
     public FairLimiter Seats { get; }
 
     /// <summary>The threads that measure or sort many keys, run history queries, and read old events.</summary>

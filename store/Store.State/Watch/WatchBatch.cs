@@ -28,6 +28,9 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
 
     long maxPullBytes;
 
+    /// <summary>The size of the events at which a batch of the current pull ends, in bytes.</summary>
+    long fullBatchBytes;
+
     /// <summary>Whether the current pull must give up instead of taking long.</summary>
     bool isQuick;
     long matches;
@@ -55,8 +58,9 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
 
     public int MaxRevisions => limits.MaxBatchRevisions;
 
-    public void BeginPull(long maxBytes, bool isQuick)
+    public void BeginPull(long maxBytes, bool isQuick, int scale)
     {
+        fullBatchBytes = (long)scale * limits.MaxBatchBytes;
         this.isQuick = isQuick;
         NeedsScan = false;
         maxPullBytes = maxBytes;
@@ -100,7 +104,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
             Discard(bytes);
         else
             PulledBytes += bytes;
-        return new CollectedBatch(stoppedAfter, IsFull: eventBytes >= limits.MaxBatchBytes, isPostponed);
+        return new CollectedBatch(stoppedAfter, IsFull: eventBytes >= fullBatchBytes, isPostponed);
     }
 
     /// <summary>Appends one response for each watcher that accepts any of the collected events.</summary>
@@ -139,9 +143,7 @@ sealed class WatchBatch(WatcherSet watchers, WatchLimits limits)
     }
 
     bool ReachesLimit(long eventBytes, int scanned) =>
-        eventBytes >= limits.MaxBatchBytes
-        || scanned >= limits.MaxBatchChanges
-        || matchBytes >= limits.MaxMatchBytes / 8;
+        eventBytes >= fullBatchBytes || scanned >= limits.MaxBatchChanges || matchBytes >= limits.MaxMatchBytes / 8;
 
     void Discard(long bytes)
     {

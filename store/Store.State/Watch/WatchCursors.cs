@@ -90,12 +90,8 @@ sealed class WatchCursors(WatcherSet watchers, WatchBatch batch)
         SkipCatchingUp(history);
     }
 
-    public void BeginPull(IEventHistory history, long maxBytes, bool isQuick)
-    {
-        batch.BeginPull(maxBytes, isQuick);
-        // Read this once and before any events. A revision that was already published cannot become incomplete.
-        incomplete = history.Incomplete;
-    }
+    /// <summary>Call this before reading any events. A published revision cannot become incomplete.</summary>
+    public void BeginPull(IEventHistory history) => incomplete = history.Incomplete;
 
     public void PullSynced(IEventHistory history, List<WatchReply> replies)
     {

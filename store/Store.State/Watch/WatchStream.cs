@@ -225,15 +225,18 @@ public sealed class WatchStream
     /// events exceeds half of the limit. This way, a stream retains no events while it waits for memory.
     /// </param>
     /// <param name="isQuick">Whether to postpone a batch that takes long. See <see cref="NeedsScan"/>.</param>
+    /// <param name="scale">The factor for <see cref="WatchLimits.MaxBatchBytes"/>.</param>
     public bool Pull(
         IEventHistory history,
         List<WatchReply> replies,
         long maxBytes = long.MaxValue,
-        bool isQuick = false
+        bool isQuick = false,
+        int scale = 1
     )
     {
         PullControlReplies(replies);
-        cursors.BeginPull(history, maxBytes, isQuick);
+        batch.BeginPull(maxBytes, isQuick, scale);
+        cursors.BeginPull(history);
         cursors.PullSynced(history, replies);
         if (cursors.PullCatchingUp(history, replies))
             progress.OnReported(cursors.Position);

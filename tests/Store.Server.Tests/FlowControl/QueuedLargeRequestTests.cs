@@ -93,6 +93,36 @@ public sealed class QueuedLargeRequestTests
         Assert.Equal(0, await store.MetricAsync(Closed));
     }
 
+    [Fact]
+    public async Task A_watch_does_not_wait_behind_the_requests_of_its_own_client()
+    {
+        await using var store = await StartAsync("256MiB", "--max-client-requests=1");
+        var (kv, key) = (new KV.KVClient(store.Channel), ByteString.CopyFromUtf8("0"));
+        Assert.Null(await TryPutAsync(kv, key: 0, ByteString.CopyFrom(new byte[3 * Window])));
+        var range = new RangeRequest { Key = key }.ToByteArray();
+        byte[] message = [.. StartOfMessage(GrpcFraming.PrefixSize, range.Length), .. range];
+        using var unread = await RawConnection.OpenHttp2Async(store.ClientPort, Token);
+        var data = RawConnection.Frame(RawConnection.Data, RawConnection.EndStream, 1, message);
+        Assert.True(await unread.TrySendAsync((byte[])[.. HeadersFrame(1, "Range"), .. data], Token));
+        await Wait.UntilAsync(async () => await store.MetricAsync("etcd_mvcc_range_total") > 0);
+        var queued = await store.MetricAsync(Queued);
+        var waiting = TryPutAsync(kv, key: 1, key);
+        await Wait.UntilAsync(async () => await store.MetricAsync(Queued) > queued);
+
+        using var watch = new Watch.WatchClient(store.Channel).Watch(null, DateTime.UtcNow.AddSeconds(30), Token);
+        await watch.RequestStream.WriteAsync(
+            new()
+            {
+                CreateRequest = new() { Key = key, StartRevision = 1 },
+            },
+            Token
+        );
+
+        var responses = watch.ResponseStream.ReadAllAsync(Token);
+        Assert.Equal(key, (await responses.SelectMany(response => response.Events).FirstAsync(Token)).Kv.Key);
+        Assert.False(waiting.IsCompleted);
+    }
+
     /// <summary>
     /// Sends puts while an unfinished request holds all memory for the client's large requests. Cancels that request
     /// once every put is queued or has failed, and returns the errors of the puts.

@@ -106,6 +106,30 @@ public sealed class WatchSessionTests
         }
     }
 
+    [Theory]
+    [InlineData(0, 512)]
+    [InlineData(25, 64)]
+    public async Task The_batches_of_a_stream_that_is_behind_grow_only_while_memory_is_spare(int usedMiB, int batchKiB)
+    {
+        var client = new Rpc.FlowControl.Client("one");
+        using var account = new ConnectionMemory(new(100 << 20), () => client, _ => { });
+        account.Add(usedMiB << 20);
+        for (var i = 0; i < 500; i++)
+            history.Put("a", new byte[10_000]);
+        await using var session = new RunningSession(history.Feed, account: account);
+        await session.CreateAsync("a", start: 2);
+
+        List<WatchResponse> responses = [];
+        while (responses.Sum(response => response.Events.Count) < 500)
+            responses.Add(await session.NextAsync());
+
+        Assert.InRange(responses.Max(response => response.CalculateSize()) >> 10, batchKiB, batchKiB + 11);
+        Assert.Equal(
+            Enumerable.Range(2, 500),
+            responses.SelectMany(response => response.Events).Select(change => (int)change.Kv.ModRevision)
+        );
+    }
+
     /// <summary>Without memory accounting, each stream could queue 64 of these large requests.</summary>
     [Fact]
     public async Task Large_queued_requests_from_a_slow_client_count_toward_its_watcher_memory_limit()
