@@ -41,10 +41,10 @@ sealed class AdministrativeOperations(Target target, int pods, CancellationToken
     async Task<string> BackUpAsync()
     {
         var started = Stopwatch.GetTimestamp();
-        await using var agent = new BackupAgent(cluster);
-        await agent.WaitForFullBackupAsync(stop);
+        await using var agents = new BackupAgents(cluster);
+        await agents.WaitForFullBackupAsync(stop);
         Record("back up", started);
-        return agent.Location;
+        return agents.Location;
     }
 
     async Task<string> SaveSnapshotAsync()

@@ -47,12 +47,16 @@ static class NodesBenchmark
     {
         await using var target = new Target(contender, NodeLoad.Members, options, Quota);
         await target.StartAsync(stop);
-        // Only the store pays for continuous backups, because etcd has none. The operations start their own agent.
-        await using var agent =
-            contender.Product == Product.Store && !options.Operations ? new BackupAgent(target.Cluster) : null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var result = await new NodesRun(options, target, nodes, end).RunAsync();
-        agent?.RequireRunning();
+        var run = new NodesRun(options, target, nodes, end);
+        await run.FillAsync();
+        // Only the store pays for continuous backups, because etcd has none. The operations start their own agents.
+        await using var agents =
+            contender.Product == Product.Store && !options.Operations ? new BackupAgents(target.Cluster) : null;
+        // The run starts as in a long-running cluster, whose agents take only incremental backups most of the time.
+        await (agents?.WaitForVerificationAsync(stop) ?? Task.CompletedTask);
+        var result = await run.RunAsync();
+        agents?.RequireRunning();
         return result;
     }
 

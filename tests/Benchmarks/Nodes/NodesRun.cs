@@ -46,10 +46,15 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
     /// </summary>
     TimeSpan WarmUp => CompactionInterval * 0.4;
 
-    public async Task<NodesResult> RunAsync()
+    /// <summary>Writes the objects that exist before the load starts.</summary>
+    public async Task FillAsync()
     {
         foreach (var resource in load.Resources)
             await FillAsync(resource);
+    }
+
+    public async Task<NodesResult> RunAsync()
+    {
         background.Add(
             Task.Factory.StartNew(
                 () => load.Loop.Run(load.Tick),

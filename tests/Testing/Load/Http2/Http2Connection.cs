@@ -39,6 +39,7 @@ public sealed class Http2Connection : IDisposable
 
     static readonly byte[] Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray();
 
+    readonly IPEndPoint server;
     readonly Socket socket;
     readonly TlsSession? tls;
     readonly RequestHeaders headers;
@@ -64,7 +65,7 @@ public sealed class Http2Connection : IDisposable
         ClusterCertificates? certificates = null
     )
     {
-        this.handler = handler;
+        (this.server, this.handler) = (server, handler);
         headers = new RequestHeaders(path, server.ToString(), tls: certificates is not null);
         socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         if (from is not null)
@@ -137,7 +138,7 @@ public sealed class Http2Connection : IDisposable
             if (error == SocketError.WouldBlock)
                 break;
             if (error != SocketError.Success)
-                throw new IOException($"Sending to {socket.RemoteEndPoint} failed: {error}");
+                throw new IOException($"Sending to {server} failed: {error}");
             sent += count;
         }
         outgoing.AsSpan(sent, outgoingCount - sent).CopyTo(outgoing);
@@ -153,7 +154,7 @@ public sealed class Http2Connection : IDisposable
             if (error == SocketError.WouldBlock)
                 return;
             if (error != SocketError.Success || count == 0)
-                throw new IOException($"The server {socket.RemoteEndPoint} closed the connection: {error}");
+                throw new IOException($"The server {server} closed the connection: {error}");
             incomingCount += count;
             var full = incomingCount == incoming.Length;
             ReadFrames();
@@ -233,7 +234,7 @@ public sealed class Http2Connection : IDisposable
     void HandleGoAway(ReadOnlySpan<byte> payload)
     {
         if (BinaryPrimitives.ReadInt32BigEndian(payload[4..]) is not 0 and var code)
-            throw new IOException($"The server {socket.RemoteEndPoint} sent GOAWAY, code {code}");
+            throw new IOException($"The server {server} sent GOAWAY, code {code}");
         IsDraining = true;
         var lastAccepted = BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue;
         foreach (var stream in tags.Keys.Where(stream => stream > lastAccepted).ToList())
