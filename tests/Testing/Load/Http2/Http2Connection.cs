@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Testing.Load;
 
@@ -44,7 +46,7 @@ public sealed class Http2Connection : IDisposable
     readonly TlsSession? tls;
     readonly RequestHeaders headers;
     readonly IStreamHandler handler;
-    readonly Dictionary<int, int> tags = [];
+    readonly Dictionary<int, (int Tag, int ReceivedSinceRefill)> streams = [];
     readonly byte[] incoming = new byte[256 * 1024];
     int incomingCount;
     byte[] outgoing = new byte[64 * 1024];
@@ -86,7 +88,7 @@ public sealed class Http2Connection : IDisposable
         BinaryPrimitives.WriteUInt16BigEndian(settings, 4); // SETTINGS_INITIAL_WINDOW_SIZE
         BinaryPrimitives.WriteInt32BigEndian(settings[2..], ReceiveWindow);
         WriteFrame(FrameType.Settings, FrameFlags.None, 0, settings);
-        WriteWindowUpdate(ReceiveWindow - DefaultWindow);
+        WriteWindowUpdate(stream: 0, ReceiveWindow - DefaultWindow);
         Flush();
     }
 
@@ -106,11 +108,11 @@ public sealed class Http2Connection : IDisposable
     /// <param name="endStream"><c>false</c> to keep the client side of the stream open, as a watch does.</param>
     public bool TryOpen(int tag, ReadOnlySpan<byte> body, bool endStream)
     {
-        if (sendWindow < body.Length || tags.Count >= maxStreams || IsDraining)
+        if (sendWindow < body.Length || streams.Count >= maxStreams || IsDraining)
             return false;
         var stream = nextStream;
         nextStream += 2;
-        tags.Add(stream, tag);
+        streams.Add(stream, (tag, 0));
         WriteFrame(
             FrameType.Headers,
             FrameFlags.EndHeaders,
@@ -124,7 +126,7 @@ public sealed class Http2Connection : IDisposable
     /// <summary>Sends a small message on every open stream.</summary>
     public void Broadcast(ReadOnlySpan<byte> body)
     {
-        foreach (var stream in tags.Keys)
+        foreach (var stream in streams.Keys)
             WriteData(stream, body, endStream: false);
     }
 
@@ -237,36 +239,44 @@ public sealed class Http2Connection : IDisposable
             throw new IOException($"The server {server} sent GOAWAY, code {code}");
         IsDraining = true;
         var lastAccepted = BinaryPrimitives.ReadInt32BigEndian(payload) & int.MaxValue;
-        foreach (var stream in tags.Keys.Where(stream => stream > lastAccepted).ToList())
+        foreach (var stream in streams.Keys.Where(stream => stream > lastAccepted).ToList())
             Refuse(stream);
     }
 
     void HandleData(FrameHeader frame, ReadOnlySpan<byte> payload)
     {
-        receivedSinceRefill += payload.Length;
-        if (receivedSinceRefill > ReceiveWindow / 2)
-        {
-            WriteWindowUpdate(receivedSinceRefill);
-            receivedSinceRefill = 0;
-        }
+        Refill(stream: 0, ref receivedSinceRefill, frame.Length);
         if (frame.Flags.HasFlag(FrameFlags.Padded))
             payload = payload[1..^payload[0]];
-        if (tags.TryGetValue(frame.Stream, out var tag))
-            handler.Received(tag, payload);
+        ref var open = ref CollectionsMarshal.GetValueRefOrNullRef(streams, frame.Stream);
+        if (!Unsafe.IsNullRef(ref open))
+        {
+            Refill(frame.Stream, ref open.ReceivedSinceRefill, frame.Length);
+            handler.Received(open.Tag, payload);
+        }
         if (frame.Flags.HasFlag(FrameFlags.EndStreamOrAck))
             End(frame.Stream, reset: false);
     }
 
+    void Refill(int stream, ref int received, int added)
+    {
+        received += added;
+        if (received <= ReceiveWindow / 2)
+            return;
+        WriteWindowUpdate(stream, received);
+        received = 0;
+    }
+
     void End(int stream, bool reset)
     {
-        if (tags.Remove(stream, out var tag))
-            handler.Ended(tag, reset);
+        if (streams.Remove(stream, out var open))
+            handler.Ended(open.Tag, reset);
     }
 
     void Refuse(int stream)
     {
-        if (tags.Remove(stream, out var tag))
-            handler.Refused(tag);
+        if (streams.Remove(stream, out var open))
+            handler.Refused(open.Tag);
     }
 
     void WriteData(int stream, ReadOnlySpan<byte> body, bool endStream)
@@ -277,11 +287,11 @@ public sealed class Http2Connection : IDisposable
         WriteFrame(FrameType.Data, endStream ? FrameFlags.EndStreamOrAck : FrameFlags.None, stream, body);
     }
 
-    void WriteWindowUpdate(int increment)
+    void WriteWindowUpdate(int stream, int increment)
     {
         Span<byte> payload = stackalloc byte[4];
         BinaryPrimitives.WriteInt32BigEndian(payload, increment);
-        WriteFrame(FrameType.WindowUpdate, FrameFlags.None, 0, payload);
+        WriteFrame(FrameType.WindowUpdate, FrameFlags.None, stream, payload);
     }
 
     void WriteFrame(FrameType type, FrameFlags flags, int stream, ReadOnlySpan<byte> payload)
