@@ -12,7 +12,7 @@ sealed class BackupAgents : IAsyncDisposable
     public BackupAgents(LoopbackCluster cluster)
     {
         Location = Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "backups")).FullName;
-        agents = [.. cluster.Members.Select(member => Start(cluster, member))];
+        agents = [.. cluster.Members.Where(member => member.IsRunning).Select(member => Start(cluster, member))];
     }
 
     public string Location { get; }
