@@ -53,9 +53,6 @@ static partial class NodeLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "failed to save the key index; the next start will be slower")]
     public static partial void IndexNotSaved(ILogger logger, string error);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to read the WAL for a follower; sending a snapshot")]
-    public static partial void CatchUpFailed(ILogger logger, string remotePeerId, string error);
-
     [LoggerMessage(Level = LogLevel.Information, Message = "published local member to cluster through raft")]
     public static partial void AttributesPublished(
         ILogger logger,

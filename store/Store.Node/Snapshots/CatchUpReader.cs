@@ -54,7 +54,7 @@ sealed class CatchUpReader(CatchUpLog log, ReplicaLoop loop, long maxBytes, ILog
         }
         catch (StorageException e)
         {
-            NodeLog.CatchUpFailed(logger, read.Follower.ToString(), e.Message);
+            SnapshotLog.CatchUpFailed(logger, read.Follower.ToString(), e.Message);
             return [];
         }
     }

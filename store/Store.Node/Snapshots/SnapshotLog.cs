@@ -4,6 +4,9 @@ namespace Store.Node.Snapshots;
 
 static partial class SnapshotLog
 {
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to read the WAL for a follower; sending a snapshot")]
+    public static partial void CatchUpFailed(ILogger logger, string remotePeerId, string error);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "sending snapshot")]
     public static partial void SnapshotSending(ILogger logger, string peer, ulong index);
 
