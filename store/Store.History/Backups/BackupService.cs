@@ -26,6 +26,9 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        // Checksums include the epoch's ID, which the first leader of a restored cluster assigns with the incarnation.
+        while (node.View is { Cluster.Incarnation: 0, Replication.Epochs: [.., { Id: 0 }] })
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time, call.Aborted);
         using var permit = await call.AcquireAsync(flow.Snapshots);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
