@@ -31,6 +31,8 @@ sealed class ClusterReplicator(
         var last = changes.Count > 0 ? changes[^1].Id.Main.Value : store.Revision;
         if (
             users is null
+            // A source whose disks were reverted can respond in a session that began before.
+            || (!isCopying && users.Version < auth.View.Version)
             || (changes.Count > 0 && changes[0].Id.Main.Value <= store.Revision)
             || (batch.Revision != 0 && batch.Revision < last)
         )

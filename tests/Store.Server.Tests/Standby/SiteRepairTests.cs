@@ -160,21 +160,31 @@ public sealed class SiteRepairTests
         var (a, b) = sites;
         await RevertAsync(a, async () =>
         {
-            if (!addsUser)
-            {
+            if (addsUser)
+                await AddUserAsync(a, b, "hired");
+            else
                 await b.UntilFollowingAsync(await a.Root.PutAsync("key"));
-                return;
-            }
-            await a.Root.Auth.UserAddAsync(new() { Name = "hired", Password = "secret" }, Options);
-            await Wait.UntilAsync(async () =>
-                (await b.Root.Auth.UserListAsync(new(), Options)).Users.Contains("hired")
-            );
         });
 
         await a.StartAsync("--site-startup-timeout=2m");
 
         await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback);
         Assert.Equal(ClusterRole.Waiting, (await a.UntilProblemAsync(ProblemReason.SourceNotReady)).Role);
+    }
+
+    /// <summary>The restart usually fits between two pulls, so the standby's session continues.</summary>
+    [Fact]
+    public async Task A_standby_that_missed_the_restart_of_a_reverted_primary_keeps_its_later_users()
+    {
+        await using var sites = await SiteGroup.StartAsync();
+        var (a, b) = sites;
+        await RevertAsync(a, () => AddUserAsync(a, b, "hired"));
+        b.Proxies[0].Partition();
+
+        await a.StartAsync("--site-startup-timeout=2m");
+
+        await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback);
+        Assert.Contains("hired", (await b.Root.Auth.UserListAsync(new(), Options)).Users);
     }
 
     [Fact]
@@ -234,5 +244,11 @@ public sealed class SiteRepairTests
         await undone();
         site.Erase();
         Directory.Move($"{data}.saved", data);
+    }
+
+    static async Task AddUserAsync(LoopbackSite primary, LoopbackSite standby, string name)
+    {
+        await primary.Root.Auth.UserAddAsync(new() { Name = name, Password = "secret" }, Options);
+        await Wait.UntilAsync(async () => (await standby.Root.Auth.UserListAsync(new(), Options)).Users.Contains(name));
     }
 }

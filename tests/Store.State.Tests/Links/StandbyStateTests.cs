@@ -60,6 +60,20 @@ public sealed class StandbyStateTests
     }
 
     [Fact]
+    public void A_batch_with_older_users_is_rejected()
+    {
+        var source = SourceWith("a");
+        Copy(source);
+        var older = Pull(source);
+        Assert.Equal(StoreError.None, source.Run(new() { UserAdd = new() { Name = "hired" } }).Error);
+        Assert.Equal(StoreError.None, Step(new() { Batch = Pull(source) }));
+
+        Assert.Equal(StoreError.InvalidBatch, Step(new() { Batch = older }));
+
+        Assert.Contains("hired", standby.View.Auth.Users.Keys);
+    }
+
+    [Fact]
     public void A_damaged_batch_is_applied_or_rejected_but_never_stops_the_member()
     {
         var source = SourceWith("a");
