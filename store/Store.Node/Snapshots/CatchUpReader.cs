@@ -42,7 +42,7 @@ sealed class CatchUpReader(CatchUpLog log, ReplicaLoop loop, long maxBytes, ILog
     /// <param name="freeBytes">The free space of the WAL's file system, excluding the reserve.</param>
     public void Limit(long freeBytes)
     {
-        log.Limit(loop.Status.Replicated, Math.Min(maxBytes, (freeBytes + log.RetainedBytes) / 2));
+        log.Limit(() => loop.Status.Replicated, Math.Min(maxBytes, (freeBytes + log.RetainedBytes) / 2));
         RetainedBytes.Set(log.RetainedBytes);
     }
 

@@ -23,7 +23,7 @@ public sealed class CatchUpLog
     readonly RecordRuns runs;
     readonly Queue<(ulong Number, long Bytes)> retained = new();
     long retainedBytes;
-    LogIndex replicated;
+    Func<LogIndex> replicated = () => LogIndex.Zero;
     long maxBytes;
 
     internal CatchUpLog(string directory, SegmentRemover remover, RecordRuns runs)
@@ -37,10 +37,10 @@ public sealed class CatchUpLog
     public long RetainedBytes => Volatile.Read(ref retainedBytes);
 
     /// <summary>Sets the limits, and deletes the oldest segments that exceed them.</summary>
-    /// <param name="replicated">The index up to which all members have the log.</param>
+    /// <param name="replicated">Returns the index up to which all members currently have the log.</param>
     /// <param name="maxBytes">The maximum size of the retained segments. It is zero until the first call.</param>
     /// <exception cref="StorageException">An earlier deletion has failed.</exception>
-    public void Limit(LogIndex replicated, long maxBytes)
+    public void Limit(Func<LogIndex> replicated, long maxBytes)
     {
         lock (gate)
         {
@@ -120,7 +120,7 @@ public sealed class CatchUpLog
     }
 
     bool IsRetained(ulong oldest, long totalBytes) =>
-        totalBytes <= maxBytes && runs.HasEntriesAfter(replicated, oldest);
+        totalBytes <= maxBytes && runs.HasEntriesAfter(replicated(), oldest);
 
     RecordRun? Find(LogIndex index)
     {

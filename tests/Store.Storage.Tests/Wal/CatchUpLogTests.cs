@@ -32,12 +32,26 @@ public sealed class CatchUpLogTests : IDisposable
             Assert.Empty(log.CatchUp.Read(new(20)));
             Assert.Equal(new(31), log.CatchUp.Read(new(31))[0].Index);
 
-            log.CatchUp.Limit(replicated: new(100), long.MaxValue);
+            log.CatchUp.Limit(() => new(100), long.MaxValue);
 
             Assert.Empty(log.CatchUp.Read(new(31)));
             Assert.Equal(0, log.CatchUp.RetainedBytes);
         }
         Assert.Empty(Retained());
+    }
+
+    [Fact]
+    public void Segments_that_were_replicated_after_the_limits_were_set_are_not_retained()
+    {
+        using var log = WriteAheadLog.Open(directory.Path, SmallSegments with { Sync = false }).Log;
+        var replicated = 0UL;
+        log.CatchUp.Limit(() => new(replicated), long.MaxValue);
+        while (replicated < 100)
+            log.Append(Entry(++replicated, 1, new string('x', 2_400)));
+
+        log.Compact(new(100));
+
+        Assert.Equal(0, log.CatchUp.RetainedBytes);
     }
 
     [Fact]
@@ -71,7 +85,7 @@ public sealed class CatchUpLogTests : IDisposable
     WriteAheadLog Fill(ulong replicated, long maxBytes)
     {
         var log = WriteAheadLog.Open(directory.Path, SmallSegments with { Sync = false }).Log;
-        log.CatchUp.Limit(new(replicated), maxBytes);
+        log.CatchUp.Limit(() => new(replicated), maxBytes);
         for (var index = 1UL; index <= 100; index++)
             log.Append(Entry(index, 1, new string('x', 2_400)));
         log.Compact(new(100));
@@ -117,7 +131,7 @@ public sealed class CatchUpLogTests : IDisposable
         WriteAheadLog Open()
         {
             var (opened, content) = WriteAheadLog.Open(directory.Path, SmallSegments with { Sync = false });
-            opened.CatchUp.Limit(LogIndex.Zero, long.MaxValue);
+            opened.CatchUp.Limit(() => LogIndex.Zero, long.MaxValue);
             expected.RemoveAll(entry => entry.Index <= content.Start.Index);
             return opened;
         }
