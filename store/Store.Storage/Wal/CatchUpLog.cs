@@ -7,7 +7,8 @@ namespace Store.Storage.Wal;
 
 /// <summary>
 /// Reads entries back from the WAL for followers that are behind the in-memory log, and retains the compacted segments
-/// that they still need. While all members are up to date, nothing is retained. This class is thread-safe.
+/// that they still need. While all members keep up, a segment is retained only until a heartbeat confirms that they
+/// have it. This class is thread-safe.
 /// </summary>
 /// <remarks>
 /// A retained segment is renamed, so it is no longer part of the WAL: startup and scrubs take no longer, and losing it

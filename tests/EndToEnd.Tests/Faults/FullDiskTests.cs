@@ -33,7 +33,7 @@ public sealed class FullDiskTests
         await StartAsync(member);
         for (var n = 0; n < keys; n++)
             await PutAsync(member, n);
-        await Wait.UntilAsync(() => Task.FromResult(disk.HasReserve), Timeout);
+        await Wait.UntilAsync(() => Task.FromResult(disk.HasReserve && !disk.HasRetainedSegments), Timeout);
 
         if (stopped)
             member.Kill();
@@ -184,6 +184,10 @@ public sealed class FullDiskTests
         SmallDisk(string directory) => this.directory = directory;
 
         public bool HasReserve => File.Exists(Path.Combine(directory, "member", "reserve", "31"));
+
+        /// <summary>The member deletes these files after its next heartbeat, which frees space again.</summary>
+        public bool HasRetainedSegments =>
+            Directory.EnumerateFiles(Path.Combine(directory, "member", "wal"), "*.retained").Any();
 
         string Filler => Path.Combine(directory, "filler");
 
