@@ -122,6 +122,9 @@ static class WorldState
             }
             if (KeepsEarlierAttributesClass(simulation, name))
                 Strip(item, ["volumeAttributesClassName"]);
+            // The immutable PVC template keeps the owner of an earlier retention policy. The PVCs are still compared.
+            if (name.StartsWith("statefulsets/", StringComparison.Ordinal))
+                item["spec"]!["volumeClaimTemplates"]![0]!["metadata"]!.AsObject().Remove("ownerReferences");
             lines[name] = Sorted(item);
         }
 

@@ -28,6 +28,7 @@ public sealed class SpecWalkTests
                     570293830,
                     880756851,
                     761558601,
+                    753580021,
                 ]
             ),
             steps: 8,
