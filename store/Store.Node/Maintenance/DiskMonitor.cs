@@ -28,7 +28,7 @@ sealed class DiskMonitor(
     ILogger logger
 )
 {
-    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan MaxInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// If disk space was low before the restart, it is still considered low until free space reaches the upper
@@ -51,20 +51,22 @@ sealed class DiskMonitor(
 
     TimeSpan Poll(CancellationToken stopping)
     {
-        Measure();
+        var lowest = Measure();
         if (isLow)
             ReclaimAsync(stopping).GetAwaiter().GetResult();
         else
             compactedBefore = loop.View.HistoryFloors;
         if (loop.HasLeader && NextReport() is { } report)
             loop.ProposeAsync(new() { DiskSpace = report }).Wait(stopping);
-        return Interval;
+        // Writes can use up a small disk's reserve within the usual interval, before the alarm stops them.
+        return isLow || lowest.TimeUntilReserve > MaxInterval ? MaxInterval : lowest.TimeUntilReserve;
     }
 
     DiskSpace? NextReport() =>
         DiskSpaceRule.NextReport(loop.Status.Id, isLow, loop.IsLeader, loop.View.Cluster, isReachable);
 
-    void Measure()
+    /// <returns>The headroom of the fullest file system.</returns>
+    DiskHeadroom Measure()
     {
         foreach (var reserve in reserves)
             reserve.Refill(IsEngineBusy);
@@ -87,6 +89,7 @@ sealed class DiskMonitor(
             MaintenanceLog.DiskSpaceSufficient(logger);
             reclaimed = null;
         }
+        return lowest;
     }
 
     bool IsEngineBusy()

@@ -164,7 +164,13 @@ public sealed class DiskReserve
 /// </summary>
 public readonly record struct DiskHeadroom(long Bytes, long Inodes, long ReserveBytes)
 {
+    /// <summary>An upper bound for the rate at which clients make a member use up space.</summary>
+    const double FillBytesPerSecond = 256 << 20;
+
     public bool IsLow => Bytes < ReserveBytes / 4 || Inodes < 24;
+
+    /// <summary>The shortest time after which the member's own writes can begin to use up the reserve.</summary>
+    public TimeSpan TimeUntilReserve => TimeSpan.FromSeconds(Math.Clamp(Bytes / FillBytesPerSecond, 0, 3600));
 
     public bool IsSufficient => Bytes >= ReserveBytes / 2 && Inodes >= 32;
 }

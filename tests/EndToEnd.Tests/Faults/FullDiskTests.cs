@@ -81,6 +81,30 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task The_alarm_stops_fast_writers_before_they_use_up_the_reserve_of_a_small_disk()
+    {
+        const int writers = 4;
+        await using var cluster = LoopbackCluster.Create(Product.Store, 1);
+        var member = cluster[0];
+        using var disk = SmallDisk.Mount(member.DataDirectory);
+        await StartAsync(member);
+
+        var statuses = await Task.WhenAll(Enumerable.Range(0, writers).Select(WriteUntilFailureAsync));
+
+        Assert.All(statuses, status => Assert.Equal(StatusCode.ResourceExhausted, status));
+        await DeleteAndCompactAsync(member, MaxWrites);
+        await Wait.UntilAsync(async () => await TryPutAsync(member, 0) == StatusCode.OK, Timeout);
+
+        async Task<StatusCode> WriteUntilFailureAsync(int first)
+        {
+            var status = StatusCode.OK;
+            for (var n = first; n < MaxWrites && status == StatusCode.OK; n += writers)
+                status = await TryPutAsync(member, n);
+            return status;
+        }
+    }
+
+    [Fact]
     public async Task Two_members_keep_serving_when_the_third_exhausts_its_reserve_and_it_recovers_on_more_disk()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
