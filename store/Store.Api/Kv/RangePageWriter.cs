@@ -19,6 +19,12 @@ sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest requ
     /// <summary>A larger page ends in a large value, and needs a permit until it is sent.</summary>
     const int MaxSmallPageBytes = 128 << 10;
 
+    /// <summary>
+    /// The factor for both sizes while memory is plentiful. Each page waits for its turn at several threads, so the
+    /// number of pages determines how long a large list takes on a busy member.
+    /// </summary>
+    const int SpareScale = 8;
+
     /// <summary>The memory for each row of a sorted or filtered range, and for its pages.</summary>
     const long ListedRowBytes = 64,
         ListedPageBytes = 1 << 20;
@@ -40,10 +46,10 @@ sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest requ
     /// <returns><c>false</c> if the client has disconnected.</returns>
     public async ValueTask<bool> WriteAsync(RangeRows rows, PipeWriter writer, SendTimeout timeout)
     {
-        while (rows.Next(PageBytes) is { } page)
+        for (var scale = 1; rows.Next(scale * PageBytes) is { } page; scale = NextScale())
         {
             using var permit =
-                page.Bytes > MaxSmallPageBytes && rowList is null
+                page.Bytes > scale * MaxSmallPageBytes && rowList is null
                     ? await memory.For(call.Http).AcquireAsync(call.Aborted, 2 * page.Bytes)
                     : default;
             if (
@@ -57,6 +63,8 @@ sealed class RangePageWriter(RpcCall call, FairLimiter memory, RangeRequest requ
         }
         return true;
     }
+
+    int NextScale() => call.Connection?.Memory.HasSpare == true && rowList is null ? SpareScale : 1;
 
     public void Dispose() => rowList?.Dispose();
 }
