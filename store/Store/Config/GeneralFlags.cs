@@ -85,7 +85,7 @@ static class GeneralFlags
         Duration(
                 "experimental-wait-cluster-ready-timeout",
                 "5s",
-                "Maximum time to wait for the cluster to be ready before accepting clients."
+                "Time without progress after which a member that has not caught up accepts clients."
             )
             .WithApply((options, flag) => options with { ClusterReadyTimeout = flag.TimerPeriod() }),
         Duration("watch-progress-notify-interval", "10m0s", "Interval between progress notifications to idle watchers.")

@@ -250,15 +250,17 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
     /// </summary>
     async Task ReadyAsync(StoreNode node)
     {
-        var timeout = Task.Delay(options.ClusterReadyTimeout, stopping);
+        var wait = new CatchUpWait(options.ClusterReadyTimeout, node.Loop.View.Applied, TimeProvider.System);
         while (!node.Ended.IsCompleted && !await AcceptsClientsAsync())
             await Task.Delay(ReadyPollInterval, stopping);
 
         // A member that has lost both its log and its state does not find itself in the member list.
         async Task<bool> AcceptsClientsAsync() =>
             IsKnown()
-                ? timeout.IsCompleted || await HasCaughtUpAsync()
-                : timeout.IsCompleted && node.Loop.Status.Recovery == RecoveryPhase.WaitingForQuorum;
+                ? Remaining() == TimeSpan.Zero || await HasCaughtUpAsync()
+                : Remaining() == TimeSpan.Zero && node.Loop.Status.Recovery == RecoveryPhase.WaitingForQuorum;
+
+        TimeSpan Remaining() => wait.Remaining(node.Loop.View.Applied);
 
         // The read also covers the writes that the member has missed, and a disk that was reverted to an older copy.
         // It fails at once on a member that is being rebuilt, which then reports that to its clients.
@@ -266,8 +268,11 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         {
             if (!node.Loop.HasLeader)
                 return false;
-            await Task.WhenAny(node.Loop.ReadIndexAsync(stopping).AsTask(), timeout);
-            return node.Loop.StateError != StoreError.MemberReplaying;
+            var before = node.Loop.View.Applied;
+            var read = node.Loop.ReadIndexAsync(stopping).AsTask();
+            return await Task.WhenAny(read, Task.Delay(Remaining(), stopping)) == read
+                && node.Loop.StateError != StoreError.MemberReplaying
+                && CatchUpWait.WasCurrent(before, node.Loop.View.Applied);
         }
 
         // The bootstrap flags already list every member, so presence in the member list does not prove registration.
