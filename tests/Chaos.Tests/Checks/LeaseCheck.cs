@@ -10,7 +10,12 @@ namespace Chaos.Tests;
 /// </summary>
 static class LeaseCheck
 {
-    public static IEnumerable<Violation> Check(History history, IReadOnlyList<Replay> replays, Sightings sightings)
+    public static IEnumerable<Violation> Check(
+        History history,
+        IReadOnlyList<Replay> replays,
+        Sightings sightings,
+        Product product
+    )
     {
         var deletions = replays
             .SelectMany(replay => replay.LeaseEnds)
@@ -25,6 +30,7 @@ static class LeaseCheck
             let remaining = promise.Start + TimeSpan.FromSeconds(TtlOf(promise)) - ended
             where remaining > TimeSpan.Zero
             where !lease.Concat(tenantDeletions[promise.Keyspace]).Any(call => MayRevoke(call) && call.Start < ended)
+            where product == Product.Store || !lease.Any(call => IsRenewalByFormerLeader(call, history))
             select new Violation(
                 Guarantee.Leases,
                 ended,
@@ -32,6 +38,15 @@ static class LeaseCheck
                 [.. lease.TakeLast(6)]
             );
     }
+
+    /// <summary>
+    /// An etcd leader whose disk has stalled keeps renewing and expiring leases after another has been elected.
+    /// </summary>
+    static bool IsRenewalByFormerLeader(Call call, History history) =>
+        call.Response is LeaseKeepAliveResponse { Header.RaftTerm: var term }
+        && history.Calls.Any(other =>
+            other.End < call.Start && (other.Response as PutResponse)?.Header.RaftTerm > term
+        );
 
     static long LeaseOf(Call call) =>
         call.Request switch

@@ -19,7 +19,7 @@ sealed record Verdict(IReadOnlyList<Violation> Violations, int Responses, int Co
             .. OrderCheck.CheckRealTime(history, sightings),
             .. OrderCheck.CheckMembers(history, product),
             .. OrderCheck.CheckUniqueRevisions(history),
-            .. LeaseCheck.Check(history, replays, sightings),
+            .. LeaseCheck.Check(history, replays, sightings, product),
             .. history.Watches.Select(new WatchCheck(replays, compactions).Check),
             .. history.CallsAndWatchResponses.Select(compactions.Check),
             .. history.Calls.Select(new PermissionCheck(history).Check),

@@ -91,6 +91,28 @@ public sealed class VerdictTests
     }
 
     [Theory]
+    [InlineData(Product.Etcd, 1, "")]
+    [InlineData(Product.Etcd, 2, "Leases")]
+    [InlineData(Product.Store, 1, "Leases")]
+    public void Only_etcd_may_end_a_lease_that_a_former_leader_has_renewed(Product product, ulong term, string expected)
+    {
+        server.Grant(new() { ID = 1, TTL = 60 });
+        var put = Client.NewPut(Keys.Leased["1"], lease: 1);
+        var written = (PutResponse)server.Execute(put)!;
+        written.Header.RaftTerm = 2;
+        Record(put, written);
+        var renewed = new LeaseKeepAliveResponse
+        {
+            Header = new(Header) { RaftTerm = term },
+            TTL = 60,
+        };
+        Record(new LeaseKeepAliveRequest { ID = 1 }, renewed);
+        server.Revoke(1);
+        Serve(Read);
+        AssertViolates(expected, product);
+    }
+
+    [Theory]
     [InlineData(Users.App, "")]
     [InlineData("neighbor", "Leases")]
     public void Deleting_a_tenant_ends_only_its_own_leases(string tenant, string expected)
@@ -170,11 +192,14 @@ public sealed class VerdictTests
             Status = new(code, ""),
         };
 
-    void AssertViolates(string expected)
+    void AssertViolates(string expected, Product product = Product.Store)
     {
         var journal = new Journal(Users.App, First: 1, Listed: []) { Last = server.Revision };
         journal.Events.AddRange(server.EventsBetween(1, server.Revision));
         history.Journals.Enqueue(journal);
-        Assert.Equal(expected, string.Join(' ', Verdict.Of(history).Violations.Select(each => each.Guarantee)));
+        Assert.Equal(
+            expected,
+            string.Join(' ', Verdict.Of(history, product).Violations.Select(each => each.Guarantee))
+        );
     }
 }
