@@ -96,7 +96,8 @@ public sealed class VerdictTests
     [InlineData(Product.Store, 1, "Leases")]
     public void Only_etcd_may_end_a_lease_that_a_former_leader_has_renewed(Product product, ulong term, string expected)
     {
-        server.Grant(new() { ID = 1, TTL = 60 });
+        var grant = new LeaseGrantRequest { ID = 1, TTL = 60 };
+        Record(grant, server.Grant(grant).Response);
         var put = Client.NewPut(Keys.Leased["1"], lease: 1);
         var written = (PutResponse)server.Execute(put)!;
         written.Header.RaftTerm = 2;
