@@ -8,8 +8,13 @@ using Store.Protocol.History;
 namespace Store.Cli.Connections;
 
 /// <summary>A command's connection to one member, with the calls that select keys.</summary>
-public sealed class MemberConnection(MemberClient member) : IDisposable
+/// <param name="parsed">The command line, which may have options for the etcd cluster of a shadow.</param>
+public sealed class MemberConnection(MemberClient member, ParseResult? parsed = null) : IDisposable
 {
+    readonly ShadowLink shadow = new(member, parsed);
+    bool isShadow;
+    MemberConnection? etcd;
+
     public MemberClient Member => member;
 
     /// <summary>The tenant whose keys root selects, or <c>null</c> for the user's own keyspace.</summary>
@@ -26,7 +31,7 @@ public sealed class MemberConnection(MemberClient member) : IDisposable
             try
             {
                 await member.StatusAsync(CancellationToken.None);
-                return new(member);
+                return new(member, parsed);
             }
             catch (ClientException)
             {
@@ -67,14 +72,32 @@ public sealed class MemberConnection(MemberClient member) : IDisposable
         }
     }
 
-    public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation) =>
-        member.InvokeAsync(
-            (channel, headers) =>
-                new KV.KVClient(channel)
-                    .RangeAsync(request, WithTenant(headers), cancellationToken: cancellation)
-                    .ResponseAsync,
-            cancellation
-        );
+    /// <summary>Reads keys as they are after every write that was acknowledged before the call.</summary>
+    public async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation)
+    {
+        if (isShadow && (isShadow = await shadow.CatchUpAsync(cancellation)))
+            return await SendAsync(new RangeRequest(request) { Serializable = true }, cancellation);
+        try
+        {
+            return await SendAsync(request, cancellation);
+        }
+        catch (ClientException e) when (e.Code == StatusCode.Unavailable)
+        {
+            isShadow = await shadow.CatchUpAsync(cancellation);
+            if (!isShadow)
+                throw;
+            return await SendAsync(new RangeRequest(request) { Serializable = true }, cancellation);
+        }
+    }
+
+    /// <summary>Returns the connection for writes, which leads to etcd if an earlier read found a shadow.</summary>
+    /// <exception cref="ConfigurationException">etcd cannot be reached.</exception>
+    public async Task<MemberConnection> ForWritesAsync()
+    {
+        if (isShadow && etcd is null && await shadow.ConnectAsync(CancellationToken.None) is { } source)
+            etcd = new MemberConnection(source);
+        return isShadow ? etcd ?? this : this;
+    }
 
     /// <summary>Sends a transaction. It cannot be canceled, so that the caller learns its outcome.</summary>
     public Task<TxnResponse> TxnAsync(TxnRequest request) =>
@@ -83,11 +106,24 @@ public sealed class MemberConnection(MemberClient member) : IDisposable
             CancellationToken.None
         );
 
-    public void Dispose() => member.Dispose();
+    public void Dispose()
+    {
+        etcd?.Dispose();
+        member.Dispose();
+    }
 
     /// <summary>Adds the header that selects <see cref="Tenant"/>.</summary>
     public Metadata WithTenant(Metadata headers) =>
         Tenant is null ? headers : [.. headers, new(TenantHeader.Name, Uri.EscapeDataString(Tenant))];
+
+    Task<RangeResponse> SendAsync(RangeRequest request, CancellationToken cancellation) =>
+        member.InvokeAsync(
+            (channel, headers) =>
+                new KV.KVClient(channel)
+                    .RangeAsync(request, WithTenant(headers), cancellationToken: cancellation)
+                    .ResponseAsync,
+            cancellation
+        );
 
     IAsyncEnumerable<T> StreamAsync<T>(
         Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> start

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
 using Store.Cli.Options;
@@ -56,7 +57,16 @@ static class RestoreKeysCommand
             new("--no-dependents") { Description = "Skip the objects that were deleted along with the selected ones." },
         DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." };
 
-    static readonly Option[] ObjectOptions = [Namespace, Resources, NoDependents, As, Timeout, .. Kubeconfig.Options];
+    static readonly Option[] ObjectOptions =
+    [
+        Namespace,
+        Resources,
+        NoDependents,
+        As,
+        Timeout,
+        .. Kubeconfig.Options,
+        .. ShadowLink.Options,
+    ];
 
     public static Command Create()
     {

@@ -81,7 +81,7 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
             return null;
         var (resource, response) = await ListAsync(type, key, revision);
         if (response.Status == HttpStatusCode.Gone && mayWrite)
-            (resource, _) = await ListAsync(type, key, await new TemporaryWrites(connection).WriteAsync(key, value));
+            (resource, _) = await ListAsync(type, key, await StoreBrieflyAsync(key, value));
         return resource;
     }
 
@@ -90,15 +90,14 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
     public async Task<RestoredObject> DecryptAsync(KubernetesKey key, ByteString value)
     {
         var type = await TypeOfAsync(key) ?? throw new ConfigurationException("the API server does not serve its type");
-        var (resource, response) = await ListAsync(
-            type,
-            key,
-            await new TemporaryWrites(connection).WriteAsync(key, value)
-        );
+        var (resource, response) = await ListAsync(type, key, await StoreBrieflyAsync(key, value));
         return resource is null ? throw new ConfigurationException(Rejection(response))
             : RestoredObject.Mismatch(key, resource) is { } mismatch ? throw new ConfigurationException(mismatch)
             : new(key, type, resource);
     }
+
+    async Task<long> StoreBrieflyAsync(KubernetesKey key, ByteString value) =>
+        await new TemporaryWrites(await connection.ForWritesAsync()).WriteAsync(key, value);
 
     async Task<(JsonObject? Resource, ApiResponse Response)> ListAsync(ApiType type, KubernetesKey key, long revision)
     {

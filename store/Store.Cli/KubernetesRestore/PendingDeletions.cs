@@ -61,7 +61,8 @@ sealed class PendingDeletions(MemberConnection connection, ApiServer server, Can
             Compare = { TemporaryWrites.HasRevision(current.Key, current.ModRevision) },
             Success = { TemporaryWrites.Put(current.Key, value) },
         };
-        return (await connection.TxnAsync(request)).Succeeded ? null : Changed;
+        var writable = await connection.ForWritesAsync();
+        return (await writable.TxnAsync(request)).Succeeded ? null : Changed;
     }
 
     /// <summary>

@@ -65,7 +65,7 @@ sealed class TemporaryWrites(MemberConnection connection)
         {
             var name = Uri.UnescapeDataString(record.Key.ToStringUtf8()[(prefix + Records).Length..]);
             if (KubernetesKey.Under(prefix, prefix + name) is { } key)
-                await RollBackAsync(key, isRecent: false);
+                await new TemporaryWrites(await connection.ForWritesAsync()).RollBackAsync(key, isRecent: false);
         }
     }
 

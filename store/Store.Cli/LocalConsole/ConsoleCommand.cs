@@ -36,7 +36,7 @@ public static class ConsoleCommand
     public static Command Create()
     {
         var command = new Command("console", Description) { Port, NoBrowser, Vocabulary.Tenant };
-        command.WithOptions([.. ConnectionOptions.All, .. Kubeconfig.Options]);
+        command.WithOptions([.. ConnectionOptions.All, .. Kubeconfig.Options, .. ShadowLink.Options]);
         command.SetAction(parsed => ClientCommand.RunAsync(parsed, connection => RunAsync(parsed, connection)));
         return command;
     }

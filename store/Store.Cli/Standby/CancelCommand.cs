@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Connections;
 using Store.Cli.Links;
 using Store.Protocol;
 using Store.Protocol.Replication;
@@ -39,7 +40,9 @@ static class CancelCommand
             );
         if (run.Has(Force))
             await run.Error.WriteLineAsync(
-                "warning: the primary may still be fenced; check it with 'store standby status'"
+                ShadowLink.Of(status) is null
+                    ? "warning: the primary may still be fenced; check it with 'store standby status'"
+                    : "warning: etcd may still be read-only; check it with 'etcdctl alarm list'"
             );
         return run.Report(status, "Canceled the switchover. This cluster remains a standby.");
     }

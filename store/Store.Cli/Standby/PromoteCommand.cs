@@ -100,6 +100,12 @@ static class PromoteCommand
                 $"Switched over at {LinkFormat.Time(epoch.PromotedTimeMs)}, after revision {epoch.StartRevision}. No"
                     + $" writes were lost.",
             ],
+            [{ Cause: EpochCause.Shadow }, .., { Cause: EpochCause.Switchover } epoch] =>
+            [
+                $"Replaced etcd at {LinkFormat.Time(epoch.PromotedTimeMs)}, after revision {epoch.StartRevision}. No"
+                    + " writes were lost.",
+                "etcd is read-only, but still serves its outdated data. Stop it, and direct its clients here.",
+            ],
             _ => [],
         };
 }

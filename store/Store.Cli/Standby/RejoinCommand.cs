@@ -75,11 +75,16 @@ static class RejoinCommand
             );
         }
         return status.Role == ClusterRole.Standby
-            ? run.Report(status, $"This cluster is a standby of site {ControlCharacters.Escape(status.Latest.Site)}.")
+            ? run.Report(status, $"This cluster is a standby of {SourceOf(status)}.")
             : throw new ConfigurationException(
                 "a promotion has interrupted the copy, and the data was kept; check the status"
             );
     }
+
+    static string SourceOf(ReplicationStatus status) =>
+        status.Cluster.Link.Source is { } etcd
+            ? LinkFormat.Source(etcd)
+            : $"site {ControlCharacters.Escape(status.Latest.Site)}";
 
     static async Task<bool> ConfirmAsync(StandbyInvocation run, ReplicationStatus status)
     {

@@ -12,8 +12,8 @@ public static class StandbyCommands
     const string Description = """
         Manage a standby cluster: check its readiness, switch over, fail over and fail back.
 
-        A standby replicates all keys, leases, users and tenants of its primary asynchronously. Each command acts on the
-        cluster in --endpoints. With authentication enabled, the commands require the root role.
+        A standby replicates all keys, leases, users and tenants of its primary asynchronously. A shadow is a standby of
+        etcd. Each command acts on the cluster in --endpoints. With authentication enabled, it requires the root role.
         """;
 
     public static Command Create() =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Store.Cli.Connections;
 using Store.Cli.Links;
 using Store.Cli.Output;
 using Store.Protocol;
@@ -27,7 +28,7 @@ static class StatusCommand
 
     static string[][] Fields(ReplicationStatus status) =>
         [
-            ["Role:", $"{status.Role}"],
+            ["Role:", $"{status.Role}{(ShadowLink.Of(status) is null ? "" : " (shadow)")}"],
             ["Site:", ControlCharacters.Escape(status.Cluster?.Link.Site ?? "none")],
             [
                 "Last primary:",
@@ -40,6 +41,7 @@ static class StatusCommand
             .. status.Cluster is { } link ? LinkFormat.Fields(link) : [],
             .. status.Readiness is { } readiness ? Fields(readiness, status.Cluster!.Progress.Problem) : [],
             .. status.Slots.Select(Describe),
+            .. status.Epochs.Select(DescribeCopy),
             [
                 "Lost writes:",
                 status.DivergedAfter > 0
@@ -58,6 +60,25 @@ static class StatusCommand
             .. readiness.Warnings.Select(problem => new[] { "Warning:", LinkFormat.Problem(problem) }),
         ];
 
+    static string[] DescribeCopy(Epoch epoch)
+    {
+        var period = $"{LinkFormat.Time(epoch.StartRevisionTimeMs)} to {LinkFormat.Time(epoch.PromotedTimeMs)}";
+        return epoch.Cause switch
+        {
+            EpochCause.Gap =>
+            [
+                "Gap:",
+                $"between revisions {epoch.StartRevision} and {epoch.InitialRevision} ({period})",
+            ],
+            EpochCause.NewTimeline =>
+            [
+                "New timeline:",
+                $"after revision {epoch.StartRevision} ({period}); 'store backup-sets' lists the earlier one",
+            ],
+            _ => ["", ""],
+        };
+    }
+
     static string[] Describe(Slot slot) =>
         ["Retaining:", $"history after revision {slot.Revision} for site {ControlCharacters.Escape(slot.Site)}"];
 
@@ -67,7 +88,7 @@ static class StatusCommand
     static string Describe(IList<Epoch> epochs) =>
         epochs switch
         {
-            [] => "",
+            [] or [.., { Cause: EpochCause.Shadow or EpochCause.Gap or EpochCause.NewTimeline }] => "",
             [.., { Cause: EpochCause.Creation }] => "0",
             [.., { Rank: null } repair, { Rank: not null } epoch] when repair.Cause == epoch.Cause => Describe(
                 epoch,

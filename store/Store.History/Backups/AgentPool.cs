@@ -23,6 +23,7 @@ public sealed class AgentPool(TimeProvider time)
     /// Allowing only one call per client keeps a busy client from starving other clients.
     /// </summary>
     readonly ConcurrentDictionary<Client, AgentSession> activeSessions = new();
+    readonly Client member = new("member");
     int busy;
     long lastReleasedAt = long.MinValue;
 
@@ -58,6 +59,21 @@ public sealed class AgentPool(TimeProvider time)
             if (time.GetElapsedTime(started) > QueueTimeout)
                 throw AgentErrors.Busy;
             await Task.Delay(PollInterval, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns the latest revision that the backups contain, or 0 if no agent reports one.</summary>
+    public async Task<long> FindBackedUpRevisionAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var session = new AgentSession(this, member, mayReadData: false, cancellationToken);
+            var response = await session.QueryAsync(new() { Backups = new() }).FirstAsync(cancellationToken);
+            return response.Backups?.RecoverableRevision ?? 0;
+        }
+        catch (RpcException)
+        {
+            return 0;
         }
     }
 

@@ -100,7 +100,7 @@ sealed class ChangeStream(
         {
             if (!await CatchUpAsync())
                 return false;
-            if ((FindObstacle(link) ?? await CompareAsync(verified)) is { } problem)
+            if ((FindObstacle() ?? await CompareAsync(verified)) is { } problem)
                 return await FailAsync(link, problem);
             verified = (request.AfterRevision, target.View.Revision.Value);
             if (!await CatchUpAsync(untilSteady: true))
@@ -123,8 +123,8 @@ sealed class ChangeStream(
         return true;
     }
 
-    Problem? FindObstacle(Link link) =>
-        link.Site.Length > 0
+    Problem? FindObstacle() =>
+        writer.Current.IsPermanent
             ? PromotionChecks.Obstacles(target.View, target.Capacity).FirstOrDefault()
             : target.Capacity.CheckQuota(target.View.LiveBytes);
 
@@ -172,7 +172,8 @@ sealed class ChangeStream(
         if (await source.PullAsync(request.Clone(), canceled) is not { } pulled)
             return null;
         var batch = pulled.Batch;
-        syncedMs = started.WallMs - pulled.StalenessMs;
+        if (pulled.HasStalenessMs)
+            syncedMs = started.WallMs - pulled.StalenessMs;
         if (request.WithMetadata || !batch.Changes.IsEmpty || batch.Auth is not null)
             await writer.WriteAsync(batch, ProgressOf(pulled));
         if (request.WithMetadata)
@@ -203,9 +204,13 @@ sealed class ChangeStream(
     static Problem FenceRejected(Link link) =>
         Problems.Of(
             ProblemReason.SourceNotReady,
-            link.Site.Length > 0
-                ? "the primary could not be fenced: it is switching over to another site"
-                : "the source could not be fenced: the tenant is being restored or has moved to another target, or a"
-                    + " standby of the source is not following it"
+            link switch
+            {
+                { Site.Length: > 0 } => "the primary could not be fenced: it is switching over to another site",
+                { Source.IsEtcd: true } => "etcd already has a CORRUPT alarm, which may mean that another cluster has"
+                    + " replaced it; see 'etcdctl alarm list'",
+                _ => "the source could not be fenced: the tenant is being restored or has moved to another target, or a"
+                    + " standby of the source is not following it",
+            }
         );
 }

@@ -30,6 +30,10 @@ public interface IChangeSource : IDisposable
 
     Task UnfenceAsync(UnfenceRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Returns the client URLs that the source's members advertise, if it reports them.</summary>
+    Task<IReadOnlyList<string>> MemberUrlsAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
+
     /// <summary>Gives up the key of a move, if the source uses keys.</summary>
     Task RevokeAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -8,7 +8,7 @@ using Store.Telemetry.Throttling;
 namespace Store.Replication.Following;
 
 /// <summary>
-/// Copies a source, follows its changes and switches over. Sites, tenant moves and migrations from etcd differ
+/// Copies a source, follows its changes and switches over. Sites, shadows, tenant moves and migrations differ
 /// only in how they choose and check their source. See docs/design/replication.md.
 /// </summary>
 /// <remarks>
@@ -65,9 +65,12 @@ public abstract class LinkWorker(IChangeTarget target, uint tenant)
         var writer = new LinkWriter(target, link, canceled);
         try
         {
-            if (!link.IsCanceling)
+            if (link.IsCanceling)
+                await EndCancellationAsync(link, writer, canceled);
+            else if (link.Link.Copy is { IsStaged: true })
+                await EndCopyAsync(link, writer);
+            else
                 return await ReplicateAsync(link, writer, canceled);
-            await EndCancellationAsync(link, writer, canceled);
             return null;
         }
         catch (BackendFormatException e)
@@ -96,8 +99,8 @@ public abstract class LinkWorker(IChangeTarget target, uint tenant)
         CancellationToken canceled
     );
 
-    /// <summary>Returns the source that a switchover may have fenced.</summary>
-    private protected abstract IChangeSource SourceOf(LinkState link);
+    /// <summary>Sends the request to the source that a switchover may have fenced.</summary>
+    private protected abstract Task UnfenceAsync(LinkState link, UnfenceRequest request, CancellationToken canceled);
 
     /// <summary>Cancels a switchover that cannot start, so that it does not happen unexpectedly much later.</summary>
     private protected static Task FailSwitchoverAsync(LinkWriter writer, Problem? problem) =>
@@ -105,12 +108,20 @@ public abstract class LinkWorker(IChangeTarget target, uint tenant)
             ? writer.FailAsync(link, problem)
             : Task.CompletedTask;
 
+    /// <summary>Loads a complete staged copy, or deletes one that was interrupted.</summary>
+    static async Task EndCopyAsync(LinkState link, LinkWriter writer)
+    {
+        if (link.IsStaging)
+            await writer.StepAsync(new() { AbandonCopy = true });
+        while (writer.Current.IsInstalling)
+            await writer.StepAsync(new() { Install = true });
+    }
+
     async Task EndCancellationAsync(LinkState link, LinkWriter writer, CancellationToken canceled)
     {
         var attempt = new Attempt { Link = link.Link.Id, Number = link.Link.Attempt };
         if (link.Link.IsFencing)
-            await SourceOf(link)
-                .UnfenceAsync(new() { Tenant = link.Link.Identity?.Tenant ?? 0, Attempt = attempt }, canceled);
+            await UnfenceAsync(link, new() { Tenant = link.Link.Identity?.Tenant ?? 0, Attempt = attempt }, canceled);
         if (link.Link is { Intent: LinkIntent.CancelMove, CreatedTenant: false })
             await writer.PurgeAsync();
         await writer.StepAsync(new() { EndCancellation = attempt.Number });

@@ -8,7 +8,8 @@ namespace Store.Replication.Following;
 /// <param name="tenant">The ID of the tenant, or 0 for a migration.</param>
 public sealed class MoveWorker(IChangeSource source, IChangeTarget target, uint tenant) : LinkWorker(target, tenant)
 {
-    private protected override IChangeSource SourceOf(LinkState link) => source;
+    private protected override Task UnfenceAsync(LinkState link, UnfenceRequest request, CancellationToken canceled) =>
+        source.UnfenceAsync(request, canceled);
 
     private protected override async Task<LinkPlan?> ReplicateAsync(
         LinkState link,

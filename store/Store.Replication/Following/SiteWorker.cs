@@ -8,11 +8,14 @@ namespace Store.Replication.Following;
 public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWorker(target, tenant: 0)
 {
     const long CallbackIntervalMs = 10_000;
+    const long VerificationIntervalMs = 10_000;
+    const long FullVerificationIntervalMs = 3_600_000;
 
-    readonly Verifier verifier = new(target);
+    readonly Verifier verifier = new(target, VerificationIntervalMs, FullVerificationIntervalMs);
     long callbackDueMs;
 
-    private protected override IChangeSource SourceOf(LinkState link) => sites[link.Progress.SourceSite];
+    private protected override Task UnfenceAsync(LinkState link, UnfenceRequest request, CancellationToken canceled) =>
+        sites[link.Progress.SourceSite].UnfenceAsync(request, canceled);
 
     private protected override async Task<LinkPlan?> ReplicateAsync(
         LinkState link,
@@ -20,13 +23,8 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
         CancellationToken canceled
     )
     {
-        if (link.Link.Copy is { IsStaged: true })
-        {
-            await EndCopyAsync(link, writer);
-            return null;
-        }
         var role = Target.View.Replication.Role;
-        var (revision, checksum) = LatestChecksum();
+        var (revision, checksum) = ChangeReader.LatestChecksum(Target.View);
         var survey = await sites.SurveyAsync(Target, revision, canceled);
         var view = Target.View;
         // The responses may be older than a change of this cluster.
@@ -50,15 +48,6 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
         return plan;
     }
 
-    /// <summary>Loads a complete copy, or deletes one that was interrupted.</summary>
-    static async Task EndCopyAsync(LinkState link, LinkWriter writer)
-    {
-        if (link.IsStaging)
-            await writer.StepAsync(new() { AbandonCopy = true });
-        while (writer.Current.IsInstalling)
-            await writer.StepAsync(new() { Install = true });
-    }
-
     async Task TransferAsync(LinkAction action, SourceInfo primary, LinkWriter writer, CancellationToken canceled)
     {
         var source = sites[primary.Site];
@@ -68,7 +57,7 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
             await stream.CopyAsync(isStaged: action == LinkAction.Stage);
             return;
         }
-        using var comparisons = verifier.Start(source, Lineage.IdentityOf(primary), writer, canceled);
+        using var comparisons = verifier.Start(source, Lineage.IdentityOf(primary), writer, delayMs: 0, canceled);
         if (action == LinkAction.VerifyAndFollow)
             await comparisons.CompareNowAsync();
         var isListed = primary.Callback is not null;
@@ -89,14 +78,5 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
         if (callback?.OtherCluster is not null)
             throw ReplicationException.Outdated("the primary reaches another cluster under this site's name");
         return callback is not null;
-    }
-
-    (long Revision, uint? Checksum) LatestChecksum()
-    {
-        if (Target.View.Replication is not { Role: ClusterRole.Standby, IsCopying: false })
-            return (0, null);
-        using var pinned = Target.View.Pin();
-        var revision = pinned.View.CompleteRevision.Value;
-        return (revision, ChangeReader.ChecksumOf(pinned, revision));
     }
 }

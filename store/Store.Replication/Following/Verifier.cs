@@ -8,28 +8,35 @@ namespace Store.Replication.Following;
 /// <remarks>
 /// Most comparisons hash only the keys that have changed since the previous one. That is sufficient while the earlier
 /// history of both sides stays the same. All keys are therefore hashed after a copy, when another process responds,
-/// whose disk may have been reverted, and once per hour.
+/// whose disk may have been reverted, and periodically.
 /// </remarks>
-sealed class Verifier(IChangeTarget target)
+/// <param name="intervalMs">The pause between two comparisons.</param>
+/// <param name="fullIntervalMs">The time after which all keys are hashed again, or 0 to hash them every time.</param>
+sealed class Verifier(IChangeTarget target, long intervalMs, long fullIntervalMs)
 {
-    const long IntervalMs = 10_000;
-    const long FullIntervalMs = 3_600_000;
-
     Baseline? baseline;
+
+    /// <summary>The monotonic time at which the latest comparison started, whether or not it has completed.</summary>
+    public long? StartedMs { get; private set; }
+
+    long IntervalMs => intervalMs;
 
     long NowMs => target.Now.MonotonicMs;
 
     /// <summary>Starts the comparisons of one session. Disposing of them cancels the one that is running.</summary>
+    /// <param name="delayMs">The time until the first comparison is due.</param>
     public Comparisons Start(
         IChangeSource source,
         SourceIdentity identity,
         LinkWriter writer,
+        long delayMs,
         CancellationToken canceled
-    ) => new(this, token => CompareAsync(source, identity, token), writer, canceled);
+    ) => new(this, token => CompareAsync(source, identity, token), writer, NowMs + delayMs, canceled);
 
     /// <summary>Returns the step that records the outcome, or <c>null</c> if all keys must be compared.</summary>
     async Task<LinkStep?> CompareAsync(IChangeSource source, SourceIdentity identity, CancellationToken canceled)
     {
+        StartedMs = NowMs;
         var revision = target.View.Revision.Value;
         var generation = target.View.Replication.Record.Generation;
         var known = baseline?.Generation == generation && NowMs < baseline.ExpiresMs ? baseline : null;
@@ -48,10 +55,15 @@ sealed class Verifier(IChangeTarget target)
             return new LinkStep { Diverge = mismatch };
         if (known is not null && known.Process != digests[1].Process)
             return null;
-        baseline = new Baseline(revision, generation, digests[1].Process, known?.ExpiresMs ?? NowMs + FullIntervalMs);
+        baseline = new Baseline(revision, generation, digests[1].Process, known?.ExpiresMs ?? NowMs + fullIntervalMs);
         return new LinkStep
         {
-            Verify = new() { Revision = revision, TimeMs = target.Now.WallMs },
+            Verify = new()
+            {
+                Revision = revision,
+                TimeMs = target.Now.WallMs,
+                IntervalMs = intervalMs,
+            },
         };
     }
 
@@ -63,12 +75,13 @@ sealed class Verifier(IChangeTarget target)
         Verifier verifier,
         Func<CancellationToken, Task<LinkStep?>> compare,
         LinkWriter writer,
+        long firstDueMs,
         CancellationToken canceled
     ) : IDisposable
     {
         readonly CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(canceled);
         Task<LinkStep?>? running;
-        long dueMs = long.MinValue;
+        long dueMs = firstDueMs;
 
         public async Task CompareNowAsync()
         {
@@ -99,7 +112,7 @@ sealed class Verifier(IChangeTarget target)
         {
             if (outcome is null)
                 return false;
-            dueMs = verifier.NowMs + IntervalMs;
+            dueMs = verifier.NowMs + verifier.IntervalMs;
             await writer.StepAsync(outcome);
             return outcome.Diverge is null ? true : throw ReplicationException.Outdated(outcome.Diverge.Message);
         }

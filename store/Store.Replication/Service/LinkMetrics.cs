@@ -21,7 +21,7 @@ public static class LinkMetrics
         );
         MetricRegistry.Gauge(
             "storecluster_replication_epoch",
-            "Number of promotions in the history of the cluster's data.",
+            "Number of promotions in the history of the cluster's data. On a shadow, number of gaps and new timelines.",
             () => node.View.Replication.Record.Epochs.LastOrDefault()?.Number ?? 0
         );
         PerLink("lag_seconds", "Age of the oldest write that may not have been replicated yet.", link =>

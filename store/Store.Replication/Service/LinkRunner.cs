@@ -8,7 +8,14 @@ using Store.State.Keyspaces;
 namespace Store.Replication.Service;
 
 /// <summary>Runs a <see cref="LinkWorker"/> for each link while this member is the leader.</summary>
-public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory sources, ILogger logger)
+/// <param name="findBackedUpRevision">Returns the latest revision in the backups, or 0 if it is unknown.</param>
+public sealed class LinkRunner(
+    INode node,
+    IChangeTarget target,
+    SourceFactory sources,
+    Func<CancellationToken, Task<long>> findBackedUpRevision,
+    ILogger logger
+)
 {
     /// <summary>The interval between leadership checks, and between attempts to open a source.</summary>
     static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -93,7 +100,9 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
     async Task FollowOnceAsync(uint tenant, CancellationToken canceled)
     {
         var view = node.View;
-        if (tenant == 0)
+        if (tenant == 0 && view.Replication.Cluster is { IsShadow: true })
+            await RunUntilDeniedAsync(CreateShadowWorker(), tenant, canceled);
+        else if (tenant == 0)
         {
             using var sites = sources.OpenSites();
             await RunUntilDeniedAsync(new SiteWorker(sites, target), tenant, canceled);
@@ -119,6 +128,19 @@ public sealed class LinkRunner(INode node, IChangeTarget target, SourceFactory s
             }
         }
     }
+
+    ShadowWorker CreateShadowWorker() =>
+        new(
+            (link, canceled) =>
+                sources.Shadow?.OpenAsync(link, node.View.Auth, canceled)
+                ?? throw new ReplicationException(
+                    ProblemReason.SourceNotReady,
+                    "the data is a shadow of etcd, but the leader was started without --shadow-of; add the flag"
+                ),
+            findBackedUpRevision,
+            (long)(sources.Shadow?.Options.VerificationInterval.TotalMilliseconds ?? 0),
+            target
+        );
 
     /// <summary>After a denial, the source is opened again, because files may have been added or corrected.</summary>
     async Task RunUntilDeniedAsync(LinkWorker worker, uint tenant, CancellationToken canceled)

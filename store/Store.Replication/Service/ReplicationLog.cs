@@ -37,6 +37,7 @@ static partial class ReplicationLog
         link.Link switch
         {
             { Consent: not null } => "an administrator has requested it",
+            { Copy.Source.Epochs: [.., { Cause: EpochCause.NewTimeline }] } when link.IsStaging => "etcd was restored",
             { Stage: LinkStage.Copying } => "this cluster has no complete data",
             _ => $"the primary no longer has the history after revision {link.Progress.Revision}",
         };
@@ -63,6 +64,16 @@ static partial class ReplicationLog
             + " --sites, or run 'store standby detach' if they are retired"
     )]
     public static partial void SitesMissing(ILogger logger, string site);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "the cluster has its own data, so it cannot become a shadow and this member accepts no writes; remove"
+            + " --shadow-of, or use a new data directory"
+    )]
+    public static partial void NotAShadow(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "this cluster has replaced etcd; remove --shadow-of")]
+    public static partial void NoLongerAShadow(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "replication failed unexpectedly; retrying")]
     public static partial void WorkerFailed(ILogger logger, Exception exception);

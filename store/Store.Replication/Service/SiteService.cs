@@ -41,6 +41,8 @@ public sealed class SiteService(
         var (view, survey) = await SurveyAsync(call);
         if (view.Replication.Role == ClusterRole.Primary)
             return links.Describe();
+        if (view.Replication.Cluster is { IsShadow: true })
+            return await new ShadowRequests(links, view, target.Capacity).PromoteAsync(request, call);
         if (sources.Sites is null)
             return Rejected(
                 "this member cannot check the other sites; start it with --sites, even if they are lost. For an"
@@ -90,6 +92,8 @@ public sealed class SiteService(
         var own = view.Replication;
         if (own.OwnsEpoch)
             return Rejected("this cluster is the primary, so its data is not replaced");
+        if (own.Cluster is { IsShadow: true })
+            return await new ShadowRequests(links, view, target.Capacity).RejoinAsync(request, call);
         if (survey.PrimaryFor(own) is not { Role: ClusterRole.Primary } primary)
             return Rejected(
                 "there is no primary to copy: "
@@ -142,7 +146,9 @@ public sealed class SiteService(
     public async ValueTask<RpcResult> EraseHistoryAsync(EraseHistoryRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        role.KeyspaceIn(node.View).Writes.ThrowIfFailed();
+        // A standby erases its history together with its primary, but etcd has no such request.
+        var keyspace = role.KeyspaceIn(node.View);
+        (node.View.Replication.Cluster is { IsShadow: true } ? keyspace.LocalReads : keyspace.Writes).ThrowIfFailed();
         var current = node.View.Revision.Value;
         var revision = request.Revision == 0 ? current : request.Revision;
         if (revision < 0 || revision > current)
@@ -167,8 +173,12 @@ public sealed class SiteService(
     async Task<(StateView View, SiteSurvey Survey)> SurveyAsync(RpcCall call, bool evenIfPrimary = false)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        if (!evenIfPrimary && node.View is { Replication.Role: ClusterRole.Primary } primary)
-            return (primary, new SiteSurvey([]));
+        var view = node.View;
+        if (
+            view.Replication is { Cluster.IsShadow: true }
+            || (!evenIfPrimary && view.Replication.Role == ClusterRole.Primary)
+        )
+            return (view, new SiteSurvey([]));
         using var sites = sources.OpenSites();
         try
         {

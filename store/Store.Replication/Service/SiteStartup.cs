@@ -18,7 +18,28 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
 
     /// <summary>Completes when the member may act in the role that its replicated state has.</summary>
     public Task RunAsync(CancellationToken stopping) =>
-        sources.Sites is { } sites ? ContactSitesAsync(sites, stopping) : AwaitDetachAsync(stopping);
+        sources.Sites is { } sites ? ContactSitesAsync(sites, stopping)
+        : sources.Shadow is { } shadow ? BecomeShadowAsync(shadow.Options, stopping)
+        : AwaitDetachAsync(stopping);
+
+    /// <summary>A shadow that has replaced etcd keeps serving with the flag, so that a restart is no outage.</summary>
+    async Task BecomeShadowAsync(ShadowOptions shadow, CancellationToken stopping)
+    {
+        var create = new CreateLink
+        {
+            Id = target.NewId(),
+            Source = new() { IsEtcd = true, Urls = { shadow.Urls } },
+        };
+        while (await target.ProposeAsync(new() { Create = create }, stopping) is not StoreError.None and var error)
+        {
+            if (error == StoreError.LinkBusy)
+                ReplicationLog.NotAShadow(logger);
+            await target.DelayAsync(error == StoreError.LinkBusy ? TimeSpan.FromMinutes(1) : RetryDelay, stopping);
+        }
+        if (target.View.Replication.HasReplacedEtcd)
+            ReplicationLog.NoLongerAShadow(logger);
+        await AwaitDetachAsync(stopping);
+    }
 
     async Task ContactSitesAsync(SiteOptions sites, CancellationToken stopping)
     {
@@ -55,7 +76,7 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
         while (target.View.Replication.Cluster is not null && await target.ReadIndexAsync(stopping) != StoreError.None)
             await target.DelayAsync(RetryDelay, stopping);
         var started = target.View;
-        if (started.Replication.Cluster is not null)
+        if (started.Replication.Cluster is { IsShadow: false })
             ReplicationLog.SitesMissing(logger, started.Replication.Site);
         while (MayBeSuperseded(started))
             await target.DelayAsync(RetryDelay, stopping);

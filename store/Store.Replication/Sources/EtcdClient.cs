@@ -5,6 +5,7 @@ using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using Store.Telemetry.Throttling;
 using static Store.Protocol.Etcdserverpb.Maintenance;
 
 namespace Store.Replication.Sources;
@@ -40,14 +41,19 @@ public sealed class EtcdClient(IReadOnlyList<MemberClient> clients) : IDisposabl
         ?? throw ReplicationException.Outdated($"etcd compacted revision {request.Revision} while it was being read");
 
     /// <summary>Writes a snapshot to a file, which is replaced if it exists.</summary>
-    public Task SaveAsync(string path, CancellationToken cancellationToken) =>
+    /// <param name="throttle">Limits the rate in bytes.</param>
+    public Task SaveAsync(string path, TokenBucket throttle, CancellationToken cancellationToken) =>
         members.CallAsync(
             async (channel, options) =>
             {
                 using var call = new MaintenanceClient(channel).Snapshot(new(), options);
                 await using var file = OnDisk(path, () => PrivateFile.Create(path, bufferSize: 0));
                 while (await call.ResponseStream.MoveNext(cancellationToken))
-                    OnDisk(path, () => Append(file, call.ResponseStream.Current.Blob));
+                {
+                    var blob = call.ResponseStream.Current.Blob;
+                    OnDisk(path, () => Append(file, blob));
+                    await throttle.WaitAsync(blob.Length, cancellationToken);
+                }
                 return path;
             },
             timeout: null,
@@ -114,6 +120,13 @@ public sealed class EtcdClient(IReadOnlyList<MemberClient> clients) : IDisposabl
             is { } status
             ? (status.Enabled, status.AuthRevision)
             : null;
+
+    internal Task<MemberListResponse> MembersAsync(CancellationToken cancellationToken) =>
+        CallAsync(
+            (channel, call) => new Cluster.ClusterClient(channel).MemberListAsync(new(), call),
+            RequestTimeout,
+            cancellationToken
+        );
 
     internal Task<AuthUserListResponse> UsersAsync(CancellationToken cancellationToken) =>
         CallAsync(

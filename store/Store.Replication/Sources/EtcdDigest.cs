@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.State.Links;
+using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Sources;
 
@@ -19,12 +20,17 @@ sealed class EtcdDigest(EtcdClient etcd, bool withModRevision)
     /// </summary>
     List<ByteString> pageEnds = [EtcdClient.Zero];
 
-    public Task<ContentDigest> ComputeAsync(DigestRequest request, CancellationToken cancellationToken) =>
+    /// <param name="throttle">Limits the rate in bytes at which all keys are read.</param>
+    public Task<ContentDigest> ComputeAsync(
+        DigestRequest request,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    ) =>
         request.AfterRevision == 0
-            ? OfAllAsync(request.Revision, cancellationToken)
+            ? OfAllAsync(request.Revision, throttle, cancellationToken)
             : OfModifiedAsync(request, cancellationToken);
 
-    async Task<ContentDigest> OfAllAsync(long revision, CancellationToken cancellationToken)
+    async Task<ContentDigest> OfAllAsync(long revision, TokenBucket throttle, CancellationToken cancellationToken)
     {
         var digest = new ContentDigest();
         var ends = new List<ByteString>();
@@ -41,12 +47,10 @@ sealed class EtcdDigest(EtcdClient etcd, bool withModRevision)
             Add(digest, page, page.Kvs.Count);
             if (!page.More)
                 break;
+            var bytes = page.CalculateSize();
+            await throttle.WaitAsync(bytes, cancellationToken);
             ends.Add(range.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]));
-            range.Limit = Math.Clamp(
-                range.Limit * PageBytes / page.CalculateSize(),
-                1,
-                Math.Min(2 * range.Limit, MaxPageKeys)
-            );
+            range.Limit = Math.Clamp(range.Limit * PageBytes / bytes, 1, Math.Min(2 * range.Limit, MaxPageKeys));
         }
         pageEnds = [.. ends, EtcdClient.Zero];
         return digest;

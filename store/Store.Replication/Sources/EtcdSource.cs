@@ -2,40 +2,50 @@ using System.Runtime.CompilerServices;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using Store.State.Auth;
 using Store.State.Links;
 using Store.State.Mvcc;
 using Store.Storage.Restore;
+using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Sources;
+
+/// <summary>What receives the data of an <see cref="EtcdSource"/>.</summary>
+public enum EtcdTarget
+{
+    /// <summary>A tenant, which gets only the keys and leases, with new revisions.</summary>
+    Tenant,
+
+    /// <summary>A data directory that never outlives the source. It gets etcd's users and revisions too.</summary>
+    Migration,
+
+    /// <summary>A running cluster, which gets the same data as a migration.</summary>
+    Shadow,
+}
 
 /// <summary>
 /// A running etcd cluster: the copy is a snapshot, the changes come from a watch, and the fence is an alarm.
 /// </summary>
 /// <param name="snapshotPath">The temporary file for etcd's snapshot.</param>
-/// <param name="isMigration">
-/// Whether the target is a whole cluster, which also gets etcd's users, revisions and compaction point. Such a target
-/// never outlives this object. Otherwise, the target is a tenant, which can continue with another instance.
-/// </param>
-public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigration) : IChangeSource
+/// <param name="copiedUsers">The users that the target already has, if any.</param>
+public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget target, AuthView? copiedUsers = null)
+    : IChangeSource
 {
     static readonly Version MinimumVersion = new(3, 4);
 
     readonly EtcdWatch watch = new(etcd);
     readonly EtcdLeases leases = new(etcd);
-    readonly EtcdDigest digest = new(etcd, withModRevision: isMigration);
+    readonly EtcdDigest digest = new(etcd, withModRevision: target != EtcdTarget.Tenant);
+    readonly EtcdUsers users = new(etcd, snapshotPath, (copiedUsers?.Enabled ?? false, copiedUsers?.Revision ?? 0));
 
     /// <summary>
     /// Combined with etcd's cluster ID to form the epoch ID. A migrated cluster keeps that ID as its identity, and
     /// unrelated etcd clusters that were started with the same flags must not result in related clusters.
     /// </summary>
-    readonly ulong salt = isMigration ? (ulong)Random.Shared.NextInt64() : 0;
+    readonly ulong salt = target == EtcdTarget.Migration ? (ulong)Random.Shared.NextInt64() : 0;
 
-    (bool Enabled, ulong Revision)? copiedAuth;
-    bool hasCopiedUsers;
     bool isFenced;
-    bool wasCopiedWhileFenced;
-    long compacted;
-    long currentAtMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    long compacted = Revision.Initial.Value;
 
     /// <summary>Occurs when the source must be copied again, with the reason.</summary>
     public event Action<string>? Interrupted;
@@ -45,8 +55,26 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
     /// <summary>The latest row with which etcdutl has bumped the revision of the copied data, if any.</summary>
     public RowId? Bump { get; private set; }
 
+    /// <summary>Limits the rate in bytes of snapshots and comparisons, unless writes wait for them.</summary>
+    public TokenBucket Throttle
+    {
+        get => isFenced ? TokenBucket.Unlimited : field;
+        init;
+    } = TokenBucket.Unlimited;
+
+    bool IsWhole => target != EtcdTarget.Tenant;
+
     public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken)
     {
+        // Counting all keys verifies that the user may read them.
+        var all = new RangeRequest
+        {
+            Key = EtcdClient.Zero,
+            RangeEnd = EtcdClient.Zero,
+            CountOnly = true,
+        };
+        var header = (await etcd.RangeAsync(all, cancellationToken)).Header;
+        // The status is read last, so that its log index covers the revision.
         var status = await etcd.StatusAsync(cancellationToken);
         if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < MinimumVersion)
             throw new ReplicationException(
@@ -56,21 +84,19 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             {
                 Failure = SourceFailure.TooOld,
             };
-        // Counting all keys verifies that the user may read them.
-        var all = new RangeRequest
-        {
-            Key = EtcdClient.Zero,
-            RangeEnd = EtcdClient.Zero,
-            CountOnly = true,
-        };
-        var header = (await etcd.RangeAsync(all, cancellationToken)).Header;
-        return new()
+        var info = new SourceInfo
         {
             Epochs = { new Epoch { Id = header.ClusterId ^ salt } },
+            Incarnation = header.ClusterId,
             Revision = header.Revision,
             Bytes = status.DbSizeInUse,
+            SnapshotBytes = status.DbSize,
+            LogIndex = status.RaftIndex,
             MaxProtocol = LinkProtocol.Max,
         };
+        if (target == EtcdTarget.Shadow)
+            await DescribeHistoryAsync(info, request.ChecksumRevision, cancellationToken);
+        return info;
     }
 
     public async IAsyncEnumerable<ChangeBatch> CopyAsync(
@@ -78,16 +104,14 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        wasCopiedWhileFenced = isFenced;
         compacted = Revision.Initial.Value;
-        copiedAuth = isMigration ? await etcd.AuthVersionAsync(cancellationToken) : null;
+        await users.WaitForFileAsync(cancellationToken);
         await RevisionAsync(identity, cancellationToken);
         try
         {
-            await etcd.SaveAsync(snapshotPath, cancellationToken);
+            await etcd.SaveAsync(snapshotPath, Throttle, cancellationToken);
             using var snapshot = SnapshotArchive.Open(snapshotPath, HashCheck.Required);
-            var auth = isMigration ? BackendChanges.AuthOf(snapshot.Read) : null;
-            hasCopiedUsers = auth is { Users.Count: > 0 };
+            var auth = IsWhole ? users.ReadCopy(snapshot) : null;
             foreach (var batch in BackendChanges.Read(snapshot.Read, auth, id => Bump = id))
             {
                 if (batch.HasAllLeases)
@@ -104,8 +128,6 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
 
     public async Task<PullResponse?> PullAsync(PullRequest request, CancellationToken cancellationToken)
     {
-        if (isMigration && request.WithMetadata && await FindUserChangeAsync(cancellationToken) is { } change)
-            return Interrupt(change);
         // The leases are listed first, so that the changes include the deletion of a missing lease's keys.
         var listed = request.WithMetadata ? await etcd.LeasesAsync(cancellationToken) : null;
         var latest = await RevisionAsync(request.Identity, cancellationToken);
@@ -114,28 +136,38 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
         if (await watch.ReadAsync(request.AfterRevision, latest, cancellationToken) is not { } read)
             return Interrupt(watch.Interruption);
         var isCurrent = read.Revision >= latest;
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        // etcd does not record when a revision was written, so the time at which it was seen is used.
-        currentAtMs = isCurrent ? now : currentAtMs;
         var response = new PullResponse
         {
             Batch = new() { Changes = read.Changes, Revision = read.Revision },
             SourceRevision = Math.Max(latest, read.Revision),
-            RevisionTimeMs = currentAtMs,
-            StalenessMs = now - currentAtMs,
             LeaseDigest = request.LeaseDigest,
         };
+        // etcd does not record when a revision was written, so only the age of the latest one is known.
+        if (isCurrent)
+        {
+            response.RevisionTimeMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            response.StalenessMs = 0;
+        }
         await AddLeasesAsync(response, read.Leases, isCurrent ? listed : null, cancellationToken);
-        if (isMigration && request.WithMetadata)
+        if (IsWhole)
+            await AddUsersAsync(response, request.AuthVersion, cancellationToken);
+        if (IsWhole && request.WithMetadata)
             await AddCompactionAsync(response.Batch, Math.Min(latest, read.Revision), cancellationToken);
         return response;
     }
 
     public Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken) =>
-        digest.ComputeAsync(request, cancellationToken);
+        digest.ComputeAsync(request, Throttle, cancellationToken);
+
+    public async Task<IReadOnlyList<string>> MemberUrlsAsync(CancellationToken cancellationToken) =>
+        [
+            .. (await etcd.MembersAsync(cancellationToken))
+                .Members.SelectMany(member => member.ClientURLs)
+                .Order(StringComparer.Ordinal),
+        ];
 
     /// <summary>
-    /// An import fails to fence etcd if another CORRUPT alarm is active, so that two targets cannot both take over.
+    /// A running cluster fails to fence etcd if another CORRUPT alarm is active, so that two cannot both take over.
     /// </summary>
     public async Task<bool> FenceAsync(FenceRequest request, CancellationToken cancellationToken)
     {
@@ -145,7 +177,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
         if (!isFenced)
             Fenced?.Invoke();
         isFenced = true;
-        return isMigration
+        return target == EtcdTarget.Migration
             || !(await etcd.AlarmAsync(new(), cancellationToken)).Alarms.Any(alarm =>
                 alarm.Alarm == AlarmType.Corrupt && alarm.MemberID != owner
             );
@@ -159,6 +191,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
 
     public void Dispose()
     {
+        users.Dispose();
         watch.Dispose();
         etcd.Dispose();
     }
@@ -166,28 +199,34 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
     /// <summary>
     /// A migration gets a new link whenever it is restarted, and must still be able to clear its alarm.
     /// </summary>
-    ulong OwnerOf(Attempt attempt) => isMigration ? 0 : attempt.Link;
+    ulong OwnerOf(Attempt attempt) => target == EtcdTarget.Migration ? 0 : attempt.Link;
 
     async Task<long> RevisionAsync(SourceIdentity identity, CancellationToken cancellationToken) =>
-        await etcd.HeaderAsync(cancellationToken) is var header && (header.ClusterId ^ salt) == identity.Epoch
+        await etcd.HeaderAsync(cancellationToken) is var header && header.ClusterId == identity.Incarnation
             ? header.Revision
             : throw ReplicationException.Outdated($"the response came from another etcd cluster, {header.ClusterId:x}");
 
-    /// <summary>
-    /// etcd does not return password hashes, so changed users can be copied only from a new snapshot.
-    /// </summary>
-    async Task<string?> FindUserChangeAsync(CancellationToken cancellationToken)
+    /// <summary>A compaction at a revision removes some of its changes, so its checksum is then unknown.</summary>
+    async Task DescribeHistoryAsync(SourceInfo info, long revision, CancellationToken cancellationToken)
     {
-        if (await etcd.AuthVersionAsync(cancellationToken) != copiedAuth)
-            return "users or roles changed after the snapshot was taken";
-        // Without an auth revision, the users are known to be current only in a snapshot of the fenced cluster.
-        return
-            copiedAuth is null
-            && isFenced
-            && !wasCopiedWhileFenced
-            && (hasCopiedUsers || (await etcd.UsersAsync(cancellationToken)).Users.Count > 0)
-            ? "this etcd version does not report whether users changed after the snapshot was taken"
-            : null;
+        await FindCompactionAsync(info.Revision, cancellationToken);
+        info.OldestRevision = compacted;
+        if (
+            revision > compacted
+            && revision <= info.Revision
+            && await watch.ChecksumAsync(revision, cancellationToken) is { } checksum
+        )
+            info.Checksum = checksum;
+    }
+
+    async Task AddUsersAsync(PullResponse response, ulong sentVersion, CancellationToken cancellationToken)
+    {
+        await users.UpdateAsync(isFenced, Throttle, cancellationToken);
+        if (users.Changed is not { } changed)
+            return;
+        response.AuthVersion = AuthView.VersionOf(changed.Revision, changed.Enabled);
+        if (response.AuthVersion != sentVersion)
+            response.Batch.Auth = changed;
     }
 
     /// <param name="listed">All of etcd's leases, if the target can remove the others.</param>
@@ -211,11 +250,17 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             leases.Reset(batch.Leases);
     }
 
-    /// <summary>
-    /// Adds etcd's compaction point, because a migration may run for days. No cheap call returns it, so a binary search
-    /// finds the oldest revision that can be read.
-    /// </summary>
     async Task AddCompactionAsync(ChangeBatch batch, long latest, CancellationToken cancellationToken)
+    {
+        await FindCompactionAsync(latest, cancellationToken);
+        if (compacted > Revision.Initial.Value)
+            batch.CompactionPoints.Add(new RevisionSegment { Revision = compacted });
+    }
+
+    /// <summary>
+    /// No cheap call returns etcd's compaction point, so a binary search finds the oldest revision that can be read.
+    /// </summary>
+    async Task FindCompactionAsync(long latest, CancellationToken cancellationToken)
     {
         for (var (probe, readable) = (compacted, latest); compacted < readable; probe = (compacted + readable) / 2)
         {
@@ -230,8 +275,6 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, bool isMigr
             else
                 readable = probe;
         }
-        if (compacted > Revision.Initial.Value)
-            batch.CompactionPoints.Add(new RevisionSegment { Revision = compacted });
     }
 
     PullResponse? Interrupt(string reason)

@@ -28,6 +28,9 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
     MemberClient? member;
     long position;
 
+    /// <summary>The last revision that was read. A new watch must repeat it, unless etcd has been restored.</summary>
+    (long Revision, uint Checksum)? last;
+
     /// <summary>The reason why the last read returned <c>null</c>.</summary>
     public string Interruption { get; private set; } = "";
 
@@ -54,6 +57,18 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
             if (read is null)
                 Dispose();
         }
+    }
+
+    /// <summary>Returns the checksum of a revision, or <c>null</c> if etcd no longer has its changes.</summary>
+    public async Task<uint?> ChecksumAsync(long revision, CancellationToken cancellationToken)
+    {
+        last = null;
+        if (await ReadAsync(revision - 1, revision, cancellationToken) is not { } read)
+            return null;
+        Dispose();
+        var changes = ChangeCodec.Read(read.Changes).TakeWhile(change => change.Id.Main.Value == revision);
+        last = (revision, ChangeCodec.ChecksumOf(changes));
+        return last.Value.Checksum;
     }
 
     public void Dispose()
@@ -108,28 +123,42 @@ sealed class EtcdWatch(EtcdClient etcd) : IDisposable
                 return Interrupt(
                     $"etcd compacted up to revision {response.CompactRevision} before those changes were replicated"
                 );
-            var known = position;
-            foreach (
-                var revision in response
-                    .Events.Where(change => change.Kv.ModRevision > known)
-                    .GroupBy(change => change.Kv.ModRevision)
-            )
+            foreach (var revision in response.Events.GroupBy(change => change.Kv.ModRevision))
             {
+                List<ReplicatedChange> rows = [.. revision.Select(ChangeOf)];
+                if (revision.Key <= position)
+                {
+                    RequireUnchanged(revision.Key, rows);
+                    continue;
+                }
                 if (revision.Key != ++position)
                     return Interrupt($"revision {position} is missing from etcd's watch stream");
-                foreach (var (sub, change) in revision.Index())
-                    changes.Add(
-                        new ReplicatedChange(
-                            new RowId(new Revision(position), sub),
-                            IsDelete: change.Type == Event.Types.EventType.Delete,
-                            change.Kv.ToByteArray()
-                        )
-                    );
+                last = (position, ChangeCodec.ChecksumOf(rows));
+                foreach (var row in rows)
+                    changes.Add(row);
                 leases.UnionWith(revision.Select(change => change.Kv.Lease).Where(lease => lease != 0));
             }
         }
         return new(changes.Take(), position, leases);
     }
+
+    /// <summary>
+    /// Ends the session, whose plan may no longer be valid. A compaction at the revision also changes its events.
+    /// </summary>
+    void RequireUnchanged(long revision, List<ReplicatedChange> rows)
+    {
+        if (last is not { } known || known.Revision != revision || known.Checksum == ChangeCodec.ChecksumOf(rows))
+            return;
+        last = null;
+        throw ReplicationException.Outdated($"etcd's revision {revision} has changed since it was read");
+    }
+
+    static ReplicatedChange ChangeOf(Event change, int sub) =>
+        new(
+            new RowId(new Revision(change.Kv.ModRevision), sub),
+            IsDelete: change.Type == Event.Types.EventType.Delete,
+            change.Kv.ToByteArray()
+        );
 
     async Task<WatchResponse> NextAsync(CancellationToken cancellationToken)
     {

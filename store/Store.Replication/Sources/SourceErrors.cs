@@ -42,7 +42,7 @@ public static class SourceErrors
             // In TLS 1.3, the server rejects a client certificate after the handshake, with an alert.
             AuthenticationException or CryptographicException or ClientException => Denied(
                 SourceFailure.CertificateRejected,
-                $"the TLS handshake with {host} failed ({detail}); check ca.crt, tls.crt and tls.key"
+                $"the TLS handshake with {host} failed ({detail}); check {TlsFilesOf(member)}"
             ),
             // If that alert arrives during a write, the exception does not identify the cause.
             ObjectDisposedException or HttpIOException => Unreachable(
@@ -78,6 +78,11 @@ public static class SourceErrors
             StatusCode.DeadlineExceeded => Unreachable($"{host} does not respond"),
             _ => Unreachable($"{host} is unavailable ({detail})"),
         };
+
+    static string TlsFilesOf(MemberOptions member) =>
+        member is { CAFile: { } ca, CertFile: { } cert, KeyFile: { } key }
+            ? $"{Path.GetFileName(ca)}, {Path.GetFileName(cert)} and {Path.GetFileName(key)}"
+            : "the CA certificate (ca.crt), the client certificate (tls.crt) and its key";
 
     static ReplicationException Denied(SourceFailure failure, string message) =>
         new(ProblemReason.AccessDenied, message) { Failure = failure };

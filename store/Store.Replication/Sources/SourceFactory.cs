@@ -19,13 +19,16 @@ public sealed record OpenSource(IChangeSource Source, SourceDirectory? Directory
 /// <summary>Opens the sources of links. A source that cannot be opened fails every call with the reason.</summary>
 /// <param name="directory">A directory for temporary files that belongs to this factory.</param>
 /// <param name="credentials">The member's --replication-credentials-dir, which it has whenever it has sites.</param>
-public sealed class SourceFactory(string directory, string? credentials, SiteOptions? sites)
+public sealed class SourceFactory(string directory, string? credentials, SiteOptions? sites, ShadowOptions? shadow)
 {
     const string Password = "password";
     static readonly string[] FileNames = ["ca.crt", "tls.crt", "tls.key", "username", Password];
     static readonly TimeSpan AuthorizeTimeout = TimeSpan.FromSeconds(5);
 
     public SiteOptions? Sites => sites;
+
+    /// <summary>The etcd cluster that the member is configured to follow, if any.</summary>
+    public ShadowSource? Shadow { get; } = shadow is null ? null : new(shadow, directory, TimeProvider.System);
 
     /// <summary>Validates the source of a move. Returns the error message, or <c>null</c> if it is valid.</summary>
     public static string? Validate(Source? source, string tenant)
@@ -156,7 +159,7 @@ public sealed class SourceFactory(string directory, string? credentials, SiteOpt
         var members = Connect(source.Urls, files.Credentials, member =>
             File.Exists(password) ? member with { User = UserOf(source), PasswordFile = password } : member
         );
-        return new EtcdSource(new(members), Path.Combine(files.Scratch, "snapshot.db"), isMigration: false);
+        return new EtcdSource(new(members), Path.Combine(files.Scratch, "snapshot.db"), EtcdTarget.Tenant);
     }
 
     static List<MemberClient> Connect(
@@ -177,7 +180,7 @@ public sealed class SourceFactory(string directory, string? credentials, SiteOpt
         }
     }
 
-    static T Opening<T>(Func<T> open)
+    internal static T Opening<T>(Func<T> open)
     {
         try
         {

@@ -10,7 +10,7 @@ namespace Store.Rpc.Pipeline;
 /// The role in which a member acts. The status, the metrics, <c>/primary</c> and the errors of requests all use it.
 /// </summary>
 /// <param name="started">Completes when the member has contacted the other sites, or has given up.</param>
-/// <param name="urls">The client URLs of the sites by name, or <c>null</c> if the member has no sites.</param>
+/// <param name="urls">The client URLs of the sites by name, which are empty for a shadow, or <c>null</c>.</param>
 public sealed class MemberRole(Task started, ILookup<string, string>? urls)
 {
     public static readonly MemberRole WithoutSites = new(Task.CompletedTask, urls: null);

@@ -65,7 +65,8 @@ public sealed record AuthView(
     /// <summary>Increases with every change, including enabling authentication, which keeps the revision.</summary>
     public ulong Version => VersionOf(Revision, Enabled);
 
-    internal static ulong VersionOf(ulong revision, bool isEnabled) => 2 * revision + (isEnabled ? 1UL : 0);
+    /// <summary>Returns the <see cref="Version"/> of a state.</summary>
+    public static ulong VersionOf(ulong revision, bool isEnabled) => 2 * revision + (isEnabled ? 1UL : 0);
 
     /// <summary>Orders names by their UTF-8 bytes, which is how etcd lists and stores them.</summary>
     public static readonly IComparer<string> NameOrder = Comparer<string>.Create(

@@ -12,6 +12,15 @@ public sealed record LinkState(uint Tenant, Link Link, ulong Sequence, LinkProgr
 {
     public bool IsCanceling => Link.Intent is LinkIntent.CancelSwitchover or LinkIntent.CancelMove;
 
+    /// <summary>Whether the cluster is a standby whose source is etcd.</summary>
+    public bool IsShadow => Tenant == 0 && Link is { Source.IsEtcd: true, Site: "" };
+
+    /// <summary>
+    /// Whether the cluster follows its source indefinitely, so that its data must stay usable. The data of a move or a
+    /// migration has no value before the switchover.
+    /// </summary>
+    public bool IsPermanent => IsShadow || Link.Site.Length > 0;
+
     /// <summary>What blocks the link, or <c>null</c> if it is healthy.</summary>
     public Problem? Problem => Link is { Divergence: { } divergence, Consent: null } ? divergence : Progress.Problem;
 
@@ -104,6 +113,7 @@ public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDic
         {
             null => ClusterRole.Primary,
             { Divergence: not null } => ClusterRole.Fenced,
+            { Source.IsEtcd: true, Site: "" } => ClusterRole.Standby,
             _ when record.Epochs.Count == 0 => ClusterRole.Waiting,
             { Stage: not LinkStage.Monitoring } => ClusterRole.Standby,
             _ when record.Epochs[^1].Rank is null => ClusterRole.Waiting,
@@ -116,6 +126,10 @@ public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDic
 
     /// <summary>Whether the cluster's data is incomplete.</summary>
     public bool IsCopying => Cluster is { Link.Stage: LinkStage.Copying };
+
+    /// <summary>Whether the cluster was a shadow, and has replaced etcd.</summary>
+    public bool HasReplacedEtcd =>
+        Epochs is [{ Cause: EpochCause.Shadow }, ..] && Epochs.Any(epoch => epoch.Cause == EpochCause.Switchover);
 
     /// <summary>The revision after which a standby still needs the history, or <see cref="long.MaxValue"/>.</summary>
     public long OldestSlot => record.Slots.Count > 0 ? record.Slots.Min(slot => slot.Revision) : long.MaxValue;

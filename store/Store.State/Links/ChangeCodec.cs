@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Store.State.Engine;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 
@@ -72,6 +73,14 @@ public sealed class ChangeCodec
         }
         return all;
     }
+
+    /// <summary>Returns the checksum that the changes of one revision have at a member that stores them.</summary>
+    public static uint ChecksumOf(IEnumerable<ReplicatedChange> revision) =>
+        Crc32C.Finish(
+            revision.Aggregate(Crc32C.Start, (crc, change) =>
+                Crc32C.Add(Crc32C.Add(crc, Row.EngineKey(change.Id)), change.KeyValue.Span)
+            )
+        );
 
     static ReplicatedChange ReadFirst(ReadOnlyMemory<byte> rest)
     {

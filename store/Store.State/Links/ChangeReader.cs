@@ -58,6 +58,16 @@ public sealed class ChangeReader
             ? pinned.RevisionChecksum(new(revision))
             : null;
 
+    /// <summary>Returns the latest complete revision of a standby, and its checksum if it has one.</summary>
+    public static (long Revision, uint? Checksum) LatestChecksum(StateView view)
+    {
+        if (view.Replication is not { Role: ClusterRole.Standby, IsCopying: false })
+            return (0, null);
+        using var pinned = view.Pin();
+        var revision = pinned.View.CompleteRevision.Value;
+        return (revision, ChecksumOf(pinned, revision));
+    }
+
     /// <summary>Returns a reader, or <c>null</c> if the view is not of the source that the target expects.</summary>
     public static ChangeReader? Open(PinnedView pinned, SourceIdentity? identity)
     {

@@ -73,6 +73,9 @@ sealed class CopyRunner(
         var source = link.Link.Copy.Source;
         table.Save(link.Emptied(Lineage.IdentityOf(source)));
         epochs.CopyFrom(source);
+        // Two timelines can have the same revision numbers, so each needs its own backup set, as after a restore.
+        if (link.IsShadow && source.Epochs[^1] is { Cause: EpochCause.NewTimeline } timeline)
+            cluster.SetIncarnation(timeline.Id);
         table.Change(record =>
         {
             record.Gaps.Clear();

@@ -113,7 +113,7 @@ sealed class EpochRunner(
         epoch.Cause = EpochCause.Switchover;
         epoch.Rank = View.Latest?.Rank is { } rank ? new Rank(rank) { Switchovers = rank.Switchovers + 1 } : null;
         Start(link, epoch);
-        // A migration has no further use for its link.
+        // A migration or a shadow has no further use for its link.
         if (link.Link.Site.Length == 0)
             table.Remove(tenant: 0);
     }

@@ -62,6 +62,7 @@ public static class Lineage
             Epoch = source.Epochs[^1].Id,
             Tenant = source.Tenant?.Tenants.FirstOrDefault()?.Id ?? 0,
             Protocol = LinkProtocol.Negotiate(source),
+            Incarnation = source.Incarnation,
         };
 
     static int CommonCount(IReadOnlyList<Epoch> own, IReadOnlyList<Epoch> other) =>

@@ -29,13 +29,24 @@ sealed class LinkRequestRunner(
 
     /// <summary>Creates a link, or changes the source of an existing one.</summary>
     public StoreError Create(CreateLink create, LogIndex index) =>
-        create.Tenant.Length > 0 ? CreateForTenant(create, index) : CreateForMigration(create);
+        create.Tenant.Length > 0 ? CreateForTenant(create, index) : CreateForCluster(create);
 
-    StoreError CreateForMigration(CreateLink create)
+    /// <summary>Each member of a shadow repeats the command when it starts, even after the switchover.</summary>
+    StoreError CreateForCluster(CreateLink create)
     {
+        if (table.View.Cluster is { IsShadow: true } shadow && create.Source is { IsEtcd: true })
+            return SetSource(shadow, create.Source);
+        if (table.View.HasReplacedEtcd)
+            return StoreError.None;
         if (store.Revision != Revision.Initial.Value || table.View.Cluster is not null)
             return StoreError.LinkBusy;
-        table.Save(LinkState.New(tenant: 0, new Link { Id = create.Id, Stage = LinkStage.Copying }));
+        var link = new Link
+        {
+            Id = create.Id,
+            Source = create.Source,
+            Stage = LinkStage.Copying,
+        };
+        table.Save(LinkState.New(tenant: 0, link));
         return StoreError.None;
     }
 
@@ -131,9 +142,9 @@ sealed class LinkRequestRunner(
     {
         if (link.Link.Stage == LinkStage.Monitoring)
             return WriteError;
-        // A move or a migration switches over after its copy. A site must not take over at an unexpected time.
-        var isSiteReady = link.Link is { Stage: LinkStage.Following, Copy: null, Consent: null, Divergence: null };
-        if (link.IsCanceling || (link.Link.Site.Length > 0 && !isSiteReady))
+        // A move or a migration switches over after its copy. A standby must not take over unexpectedly.
+        var isReady = link.Link is { Stage: LinkStage.Following, Copy: null, Consent: null, Divergence: null };
+        if (link.IsCanceling || (link.IsPermanent && !isReady))
             return StoreError.LinkBusy;
         if (link.Link.Intent == LinkIntent.Follow)
             table.Save(

@@ -50,6 +50,7 @@ sealed class LinkStepRunner(
             Kind.AbandonCopy => copies.Abandon(link),
             Kind.Diverge => Save(link.Diverged(step.Diverge)),
             Kind.Verify => Change(link, changed => changed.Verification = step.Verify),
+            Kind.MemberUrls => Change(link, changed => SetMembers(changed, step.MemberUrls)),
             Kind.EndWait => epochs.Fork(step.EndWait, index),
             Kind.Adopt => epochs.Adopt(link, step.Adopt),
             Kind.BeginFencing => Change(link, changed => changed.IsFencing = true),
@@ -70,7 +71,7 @@ sealed class LinkStepRunner(
         return step.KindCase switch
         {
             Kind.BeginCopy => step.BeginCopy.Source?.Epochs.Count > 0
-                && (state.Tenant != 0 || CanCopy(step.BeginCopy, link)),
+                && (state.Tenant != 0 || CanCopy(step.BeginCopy, state)),
             Kind.Purge => state.Tenant != 0
                 && (link.Stage == LinkStage.Copying || link.Intent == LinkIntent.CancelMove),
             Kind.Batch or Kind.Fragment => state.IsStaging
@@ -91,11 +92,12 @@ sealed class LinkStepRunner(
     }
 
     /// <summary>A site never gives up diverged data, or its only complete data, without consent.</summary>
-    bool CanCopy(ClusterCopy copy, Link link)
+    bool CanCopy(ClusterCopy copy, LinkState state)
     {
+        var link = state.Link;
         if (table.View.OwnsEpoch || link.Copy is { IsStaged: true })
             return false;
-        if (link.Site.Length == 0 || link.Stage == LinkStage.Copying)
+        if (!state.IsPermanent || link.Stage == LinkStage.Copying)
             return !copy.IsStaged;
         return link.Intent == LinkIntent.Follow
             && (
@@ -111,6 +113,12 @@ sealed class LinkStepRunner(
             return;
         var progress = step.Progress is null ? link.Progress : new(step.Progress) { Revision = link.Progress.Revision };
         table.Save(link with { Sequence = step.Sequence, Progress = progress });
+    }
+
+    static void SetMembers(Link link, UrlList members)
+    {
+        link.MemberUrls.Clear();
+        link.MemberUrls.Add(members.Urls);
     }
 
     StoreError Change(LinkState link, Action<Link> change) => Save(link.With(change));

@@ -7,7 +7,7 @@ namespace Store.State.Links;
 /// <summary>Decides whether a site that is not the primary can be promoted.</summary>
 public static class PromotionChecks
 {
-    const long MaxVerificationAgeMs = 10 * 60_000;
+    const long MaxVerificationDelayMs = 10 * 60_000;
 
     /// <summary>Runs the checks that need no other site. Returns <c>null</c> for the primary.</summary>
     public static Readiness? ReadinessOf(StateView view, Capacity capacity, long nowMs) =>
@@ -61,6 +61,16 @@ public static class PromotionChecks
             : Problems.Of(ProblemReason.SourceNotReady, $"site {primary.Site} is fenced for another switchover");
     }
 
+    /// <summary>Returns why a shadow cannot replace etcd, or <c>null</c> if it can.</summary>
+    public static Problem? CheckShadowSwitchover(StateView view, Capacity capacity) =>
+        Obstacles(view, capacity).FirstOrDefault()
+        ?? view.Replication.Cluster switch
+        {
+            { Problem: { } problem } => problem,
+            { Link: { Copy: null, Consent: null } } => null,
+            _ => Problems.Of(ProblemReason.SourceNotReady, "this shadow is copying etcd; wait until it follows again"),
+        };
+
     /// <summary>Returns the reasons why a failover would not work, or would lose more data than necessary.</summary>
     public static IEnumerable<Problem> CheckFailover(StateView view, SiteSurvey survey, Capacity capacity)
     {
@@ -102,10 +112,13 @@ public static class PromotionChecks
     {
         if (link.Link is not { Stage: LinkStage.Following, Divergence: null })
             yield break;
-        if (link.Link.Verification is not { } verified || nowMs - verified.TimeMs > MaxVerificationAgeMs)
+        if (
+            link.Link.Verification is not { } verified
+            || nowMs - verified.TimeMs > verified.IntervalMs + MaxVerificationDelayMs
+        )
             yield return Problems.Of(
                 ProblemReason.NotVerified,
-                "the data has not been compared with the primary's in the last ten minutes"
+                "the data has not been compared with the source's, or the next comparison is ten minutes overdue"
             );
         if (capacity.QuotaBytes > 0 && link.Progress.SourceQuotaBytes > capacity.QuotaBytes)
             yield return Problems.Of(

@@ -20,6 +20,7 @@ static class FlagTable
         .. AuthTokenFlags.All,
         .. DiscoveryFlags.All,
         .. SiteFlags.All,
+        .. ShadowFlags.All,
         .. LogFlags.All,
         .. AuditFlags.All,
         .. TraceFlags.All,

@@ -36,6 +36,9 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>The sites that hold the cluster's data, or <c>null</c> if it has no standby and is none.</summary>
     public SiteOptions? Sites { get; init; }
 
+    /// <summary>The etcd cluster that this cluster follows, or <c>null</c> if it is not a shadow.</summary>
+    public ShadowOptions? Shadow { get; init; }
+
     /// <summary>The directory with the credentials for other clusters, or <c>null</c>.</summary>
     public string? ReplicationCredentials { get; init; }
 

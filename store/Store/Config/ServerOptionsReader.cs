@@ -30,6 +30,7 @@ static class ServerOptionsReader
         {
             Discovery = DiscoveryFlags.Read(flags),
             Sites = SiteFlags.Read(flags),
+            Shadow = ShadowFlags.Read(flags),
             ReplicationCredentials = SiteFlags.CredentialsDirectory(flags),
             AutoCompactionMode = mode,
             AutoCompactionPeriod = period,

@@ -80,6 +80,7 @@ static class ClientApi
             options,
             member,
             flow,
+            agents,
             pacer,
             logger,
             host.Lifetime.ApplicationStopping
@@ -191,6 +192,7 @@ static class ClientApi
         ServerOptions options,
         StoreNode member,
         FlowController flow,
+        AgentPool agents,
         BatchPacer pacer,
         ILogger logger,
         CancellationToken stopping
@@ -202,14 +204,15 @@ static class ClientApi
         var sources = new SourceFactory(
             Path.Combine(options.DataDirectory, "replication"),
             options.ReplicationCredentials,
-            options.Sites
+            options.Sites,
+            options.Shadow
         );
         var role = new MemberRole(
             new SiteStartup(node, target, sources, logger).RunAsync(stopping),
-            options.Sites?.Urls
+            options.Sites?.Urls ?? (options.Shadow is null ? null : Enumerable.Empty<string>().ToLookup(url => url))
         );
         LinkMetrics.Observe(node, role, target);
-        _ = new LinkRunner(node, target, sources, logger).RunAsync(stopping);
+        _ = new LinkRunner(node, target, sources, agents.FindBackedUpRevisionAsync, logger).RunAsync(stopping);
         var links = new LinkService(identity, node, target, sources, role);
         RpcMethod[] methods =
         [

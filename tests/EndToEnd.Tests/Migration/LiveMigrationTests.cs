@@ -126,7 +126,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task The_copy_restarts_when_compaction_overtakes_it_or_users_change()
+    public async Task The_copy_restarts_when_compaction_overtakes_it_and_later_users_are_migrated()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
         await using var store = LoopbackCluster.Create(Product.Store, 1);
@@ -146,7 +146,6 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
         var before = await administrator.DumpAsync(await administrator.AuthenticateAsync("root", "r"));
         migration.Signal("USR1");
         Assert.True(await migration.WaitForExitAsync() == 0, migration.Output);
-        Assert.Contains("users or roles changed", migration.Output, StringComparison.Ordinal);
 
         store[0].Start();
         await store.WaitUntilReadyAsync(Token);

@@ -18,6 +18,7 @@ public enum Shard
     Chaos,
     ChaosDefects,
     ChaosSites,
+    ChaosShadow,
     Faults,
     Integrity,
     Hostile,

@@ -58,7 +58,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     public async Task RunAsync(CancellationToken stopping)
     {
         var snapshot = Path.TrimEndingDirectorySeparator(Path.GetFullPath(member.DataDirectory)) + ".etcd-snapshot";
-        using var source = new EtcdSource(etcd, snapshot, isMigration: true);
+        using var source = new EtcdSource(etcd, snapshot, EtcdTarget.Migration);
         source.Interrupted += reason => log(RestartReason = $"{reason}; restarting from a new snapshot");
         source.Fenced += () =>
         {

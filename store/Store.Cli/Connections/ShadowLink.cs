@@ -1,0 +1,119 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Store.Client;
+using Store.Protocol;
+using Store.Protocol.Replication;
+using static Store.Cli.Options.CommandOptions;
+
+namespace Store.Cli.Connections;
+
+/// <summary>
+/// Provides what a restore needs and a shadow does not serve: current reads, for which it waits until the shadow has
+/// caught up, and writes. Those go to etcd with the user's own credentials, so that access to a shadow never grants
+/// access to etcd.
+/// </summary>
+/// <param name="parsed">The command line, or <c>null</c> if the command has none of the <see cref="Options"/>.</param>
+sealed class ShadowLink(MemberClient member, ParseResult? parsed)
+{
+    static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    static readonly Option<string> Endpoint = Value(
+            "--etcd-endpoint",
+            "URL",
+            "With a shadow: the etcd member for the few writes that bypass the API server (default: the shadow's)."
+        ),
+        CAFile = Value("--etcd-cacert", "FILE", "With a shadow: the CA bundle for etcd (default: --cacert)."),
+        CertFile = Value("--etcd-cert", "FILE", "With a shadow: the client certificate for etcd (default: --cert)."),
+        KeyFile = Value("--etcd-key", "FILE", "With a shadow: the private key for etcd (default: --key).");
+
+    public static IReadOnlyList<Option> Options { get; } = [Endpoint, CAFile, CertFile, KeyFile];
+
+    /// <summary>Returns the link of a shadow, or <c>null</c> for any other cluster.</summary>
+    public static LinkStatus? Of(ReplicationStatus status) =>
+        status.Cluster is { Link: { Source.IsEtcd: true, Site: "" } } link ? link : null;
+
+    /// <summary>
+    /// Waits until the shadow has every write that etcd acknowledged before the call. Returns <c>false</c> if the
+    /// member is not a shadow, or if the user may not read its status.
+    /// </summary>
+    /// <exception cref="ConfigurationException">The shadow does not catch up.</exception>
+    public async Task<bool> CatchUpAsync(CancellationToken cancellation)
+    {
+        var link = await FindAsync(cancellation);
+        // This is the member's current time, so the clock of this host does not matter.
+        var calledMs = link?.Progress.SyncedTimeMs + link?.LagMs;
+        for (var waited = Stopwatch.StartNew(); link is not null; link = await FindAsync(cancellation))
+        {
+            if (link.Progress.SyncedTimeMs >= calledMs)
+                return true;
+            if (waited.Elapsed > CatchUpTimeout)
+                throw new ConfigurationException(
+                    "the shadow lacks etcd's latest writes: "
+                        + ControlCharacters.Escape(link.Progress.Problem?.Message ?? "wait until it has caught up")
+                );
+            await Task.Delay(PollInterval, cancellation);
+        }
+        return false;
+    }
+
+    /// <summary>Connects to the etcd cluster that the shadow follows. Returns <c>null</c> if it is none.</summary>
+    /// <exception cref="ConfigurationException">No member of that cluster accepts the connection.</exception>
+    public async Task<MemberClient?> ConnectAsync(CancellationToken cancellation)
+    {
+        if (await FindAsync(cancellation) is not { Link: var link })
+            return null;
+        var problem = "";
+        foreach (var url in parsed?.GetValue(Endpoint) is { } specified ? [specified] : link.Source.Urls.ToArray())
+        {
+            MemberClient? etcd = null;
+            try
+            {
+                etcd = new MemberClient(OptionsFor(url));
+                // The shadow's URL may be a loopback address, at which this host has another cluster.
+                if ((await etcd.StatusAsync(cancellation)).Header.ClusterId == link.Identity?.Incarnation)
+                    return etcd;
+                problem = $"{ControlCharacters.Escape(url)} belongs to another cluster";
+            }
+            catch (ClientException e)
+            {
+                problem = e.Message;
+            }
+            etcd?.Dispose();
+        }
+        throw new ConfigurationException(
+            $"it requires a write to etcd, which failed ({problem}); specify {Endpoint.Name}, {CAFile.Name},"
+                + $" {CertFile.Name} and {KeyFile.Name}"
+        );
+    }
+
+    MemberOptions OptionsFor(string url) =>
+        member.Options with
+        {
+            Endpoint =
+                Uri.TryCreate(url, UriKind.Absolute, out var endpoint) && endpoint.Scheme is "http" or "https"
+                    ? endpoint
+                    : throw new ConfigurationException($"{Endpoint.Name} must be a URL such as https://10.0.0.1:2379"),
+            CAFile = parsed?.GetValue(CAFile) ?? member.Options.CAFile,
+            CertFile = parsed?.GetValue(CertFile) ?? member.Options.CertFile,
+            KeyFile = parsed?.GetValue(KeyFile) ?? member.Options.KeyFile,
+        };
+
+    async Task<LinkStatus?> FindAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return Of(
+                await member.CallAsync(
+                    (channel, call) =>
+                        new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call),
+                    cancellation
+                )
+            );
+        }
+        catch (ClientException e) when (e.Code == Grpc.Core.StatusCode.PermissionDenied)
+        {
+            return null;
+        }
+    }
+}

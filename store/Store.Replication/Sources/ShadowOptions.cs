@@ -1,0 +1,15 @@
+using Store.Client;
+
+namespace Store.Replication.Sources;
+
+/// <summary>A member's configuration of the etcd cluster that it follows.</summary>
+/// <param name="Urls">The client URLs of etcd's members.</param>
+/// <param name="Credentials">The settings for connecting to the first of the URLs, which apply to all members.</param>
+/// <param name="BytesPerSecond">The rate limit for snapshots and comparisons, or 0 for none.</param>
+/// <param name="VerificationInterval">The pause between two comparisons of all keys.</param>
+public sealed record ShadowOptions(
+    IReadOnlyList<string> Urls,
+    MemberOptions Credentials,
+    long BytesPerSecond,
+    TimeSpan VerificationInterval
+);
