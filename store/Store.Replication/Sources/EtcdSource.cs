@@ -211,6 +211,8 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
     {
         await FindCompactionAsync(info.Revision, cancellationToken);
         info.OldestRevision = compacted;
+        if (await etcd.AuthVersionAsync(cancellationToken) is var (isEnabled, authRevision))
+            info.AuthVersion = AuthView.VersionOf(authRevision, isEnabled);
         if (
             revision > compacted
             && revision <= info.Revision

@@ -33,6 +33,7 @@ public sealed class ShadowPlanner(StateView view, SourceInfo etcd, uint? checksu
     bool IsRestored =>
         etcd.Incarnation != Link.Link.Identity.Incarnation
         || etcd.Revision < Last
+        || (etcd.AuthVersion != 0 && etcd.AuthVersion < view.Auth.Version)
         || (ulong)(etcd.Revision - Last) > etcd.LogIndex
         || (checksum is not null && etcd.HasChecksum && checksum != etcd.Checksum);
 

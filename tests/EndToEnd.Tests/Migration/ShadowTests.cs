@@ -97,6 +97,19 @@ public sealed class ShadowTests
         Assert.Equal((EpochCause.NewTimeline, before.Header.Revision), (timeline.Cause, timeline.StartRevision));
     }
 
+    [Fact]
+    public async Task A_restore_that_discards_only_a_role_is_noticed()
+    {
+        await using var shadow = await CreateAsync();
+        var snapshot = await shadow.SaveEtcdAsync();
+        await new Administrator(shadow.Etcd[0]).Users.RoleAddAsync(new() { Name = "later" }, cancellationToken: Token);
+        await shadow.StartAsync();
+
+        await shadow.RestoreEtcdAsync(snapshot);
+
+        await shadow.UntilProblemAsync(ProblemReason.Diverged);
+    }
+
     /// <summary>The compaction removes the checksum, so only a comparison of all keys finds the difference.</summary>
     [Fact]
     public async Task Different_data_at_the_same_revision_stops_the_shadow_from_serving()
