@@ -4,11 +4,11 @@ set title "Write p99 under the modeled load of a Kubernetes cluster (3 members o
 set border 3
 set logscale y
 set xrange [0:*]
-set yrange [1:10000]
+set yrange [10:100000]
 set offsets 0, graph 0.05, 0, 0
 set xlabel "Nodes (thousands)"
 set xtics nomirror
-set ytics nomirror scale 1, 0 ("1 ms" 1, "10 ms" 10, "100 ms" 100, "1 s" 1000, "10 s" 10000)
+set ytics nomirror scale 1, 0 ("10 ms" 10, "100 ms" 100, "1 s" 1000, "10 s" 10000, "100 s" 100000)
 set key bottom right reverse Left samplen 3
 set arrow from graph 0, first 1000 to graph 1, first 1000 nohead dashtype 2 linecolor "#57606a"
 set label "Limit for a sustained load" at graph 0.99, first 1000 right offset 0, -0.8 textcolor "#57606a"
