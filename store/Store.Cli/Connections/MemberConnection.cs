@@ -75,18 +75,16 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     /// <summary>Reads keys as they are after every write that was acknowledged before the call.</summary>
     public async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation)
     {
-        if (isShadow && (isShadow = await shadow.CatchUpAsync(cancellation)))
-            return await SendAsync(new RangeRequest(request) { Serializable = true }, cancellation);
+        var isCurrent = isShadow = isShadow && await shadow.CatchUpAsync(cancellation);
         try
         {
-            return await SendAsync(request, cancellation);
+            return await SendAsync(isCurrent ? new(request) { Serializable = true } : request, cancellation);
         }
-        catch (ClientException e) when (e.Code == StatusCode.Unavailable)
+        catch (ClientException e) when (e.Code == StatusCode.Unavailable && !isCurrent)
         {
-            isShadow = await shadow.CatchUpAsync(cancellation);
-            if (!isShadow)
+            if (!(isShadow = await shadow.CatchUpAsync(cancellation)))
                 throw;
-            return await SendAsync(new RangeRequest(request) { Serializable = true }, cancellation);
+            return await RangeAsync(request, cancellation);
         }
     }
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Google.Protobuf;
 using Store.Client;
 using Store.Protocol;
+using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using static Store.Cli.Options.CommandOptions;
 
@@ -15,6 +17,8 @@ namespace Store.Cli.Connections;
 /// <param name="parsed">The command line, or <c>null</c> if the command has none of the <see cref="Options"/>.</param>
 sealed class ShadowLink(MemberClient member, ParseResult? parsed)
 {
+    const int SampleKeys = 20;
+
     static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -28,10 +32,6 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
         KeyFile = Value("--etcd-key", "FILE", "With a shadow: the private key for etcd (default: --key).");
 
     public static IReadOnlyList<Option> Options { get; } = [Endpoint, CAFile, CertFile, KeyFile];
-
-    /// <summary>Returns the link of a shadow, or <c>null</c> for any other cluster.</summary>
-    public static LinkStatus? Of(ReplicationStatus status) =>
-        status.Cluster is { Link: { Source.IsEtcd: true, Site: "" } } link ? link : null;
 
     /// <summary>
     /// Waits until the shadow has every write that etcd acknowledged before the call. Returns <c>false</c> if the
@@ -70,8 +70,7 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
             try
             {
                 etcd = new MemberClient(OptionsFor(url));
-                // The shadow's URL may be a loopback address, at which this host has another cluster.
-                if ((await etcd.StatusAsync(cancellation)).Header.ClusterId == link.Identity?.Incarnation)
+                if (await IsSourceAsync(etcd, link, cancellation))
                     return etcd;
                 problem = $"{ControlCharacters.Escape(url)} belongs to another cluster";
             }
@@ -85,6 +84,39 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
             $"it requires a write to etcd, which failed ({problem}); specify {Endpoint.Name}, {CAFile.Name},"
                 + $" {CertFile.Name} and {KeyFile.Name}"
         );
+    }
+
+    /// <summary>
+    /// The shadow's URL may be a loopback address, at which this host has another cluster. Clusters that were started
+    /// with the same flags have the same ID, so their keys are compared too.
+    /// </summary>
+    async Task<bool> IsSourceAsync(MemberClient etcd, Link link, CancellationToken cancellation)
+    {
+        var theirs = await SampleAsync(etcd, revision: 0, cancellation);
+        if (theirs.Header.ClusterId != link.Identity?.Incarnation || !await CatchUpAsync(cancellation))
+            return false;
+        try
+        {
+            var own = await SampleAsync(member, theirs.Header.Revision, cancellation);
+            return own.Count == theirs.Count && own.Kvs.Equals(theirs.Kvs);
+        }
+        catch (ClientException e) when (e.Code == Grpc.Core.StatusCode.OutOfRange)
+        {
+            return false;
+        }
+    }
+
+    static Task<RangeResponse> SampleAsync(MemberClient server, long revision, CancellationToken cancellation)
+    {
+        var request = new RangeRequest
+        {
+            Key = ByteString.CopyFrom(0),
+            RangeEnd = ByteString.CopyFrom(0),
+            Limit = SampleKeys,
+            Revision = revision,
+            Serializable = revision != 0,
+        };
+        return server.CallAsync((channel, call) => new KV.KVClient(channel).RangeAsync(request, call), cancellation);
     }
 
     MemberOptions OptionsFor(string url) =>
@@ -103,13 +135,11 @@ sealed class ShadowLink(MemberClient member, ParseResult? parsed)
     {
         try
         {
-            return Of(
-                await member.CallAsync(
-                    (channel, call) =>
-                        new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call),
-                    cancellation
-                )
+            var status = await member.CallAsync(
+                (channel, call) => new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call),
+                cancellation
             );
+            return status.Cluster is { Link.IsShadow: true } link ? link : null;
         }
         catch (ClientException e) when (e.Code == Grpc.Core.StatusCode.PermissionDenied)
         {

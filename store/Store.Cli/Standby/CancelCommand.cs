@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Store.Cli.Connections;
 using Store.Cli.Links;
 using Store.Protocol;
 using Store.Protocol.Replication;
@@ -40,7 +39,7 @@ static class CancelCommand
             );
         if (run.Has(Force))
             await run.Error.WriteLineAsync(
-                ShadowLink.Of(status) is null
+                status.Cluster is not { Link.IsShadow: true }
                     ? "warning: the primary may still be fenced; check it with 'store standby status'"
                     : "warning: etcd may still be read-only; check it with 'etcdctl alarm list'"
             );

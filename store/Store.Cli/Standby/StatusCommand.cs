@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Store.Cli.Connections;
 using Store.Cli.Links;
 using Store.Cli.Output;
 using Store.Protocol;
@@ -28,7 +27,7 @@ static class StatusCommand
 
     static string[][] Fields(ReplicationStatus status) =>
         [
-            ["Role:", $"{status.Role}{(ShadowLink.Of(status) is null ? "" : " (shadow)")}"],
+            ["Role:", $"{status.Role}{(status.Cluster is { Link.IsShadow: true } ? " (shadow)" : "")}"],
             ["Site:", ControlCharacters.Escape(status.Cluster?.Link.Site ?? "none")],
             [
                 "Last primary:",

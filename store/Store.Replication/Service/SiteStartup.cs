@@ -30,12 +30,7 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
             Id = target.NewId(),
             Source = new() { IsEtcd = true, Urls = { shadow.Urls } },
         };
-        while (await target.ProposeAsync(new() { Create = create }, stopping) is not StoreError.None and var error)
-        {
-            if (error == StoreError.LinkBusy)
-                ReplicationLog.NotAShadow(logger);
-            await target.DelayAsync(error == StoreError.LinkBusy ? TimeSpan.FromMinutes(1) : RetryDelay, stopping);
-        }
+        await CreateLinkAsync(new() { Create = create }, () => ReplicationLog.NotAShadow(logger), stopping);
         if (target.View.Replication.HasReplacedEtcd)
             ReplicationLog.NoLongerAShadow(logger);
         await AwaitDetachAsync(stopping);
@@ -98,10 +93,20 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
             TimeMs = target.Now.WallMs,
             Others = { sites.Others },
         };
-        while (await target.ProposeAsync(new() { Join = join }, stopping) is not StoreError.None and var error)
+        await CreateLinkAsync(
+            new() { Join = join },
+            () => ReplicationLog.WrongSite(logger, target.View.Replication.Site, sites.Name),
+            stopping
+        );
+    }
+
+    /// <param name="logConflict">Called while the cluster's data contradicts the member's flags.</param>
+    async Task CreateLinkAsync(ReplicationCommand command, Action logConflict, CancellationToken stopping)
+    {
+        while (await target.ProposeAsync(command.Clone(), stopping) is not StoreError.None and var error)
         {
             if (error == StoreError.LinkBusy)
-                ReplicationLog.WrongSite(logger, target.View.Replication.Site, sites.Name);
+                logConflict();
             await target.DelayAsync(error == StoreError.LinkBusy ? TimeSpan.FromMinutes(1) : RetryDelay, stopping);
         }
     }

@@ -10,8 +10,9 @@ namespace Store.Rpc.Pipeline;
 /// The role in which a member acts. The status, the metrics, <c>/primary</c> and the errors of requests all use it.
 /// </summary>
 /// <param name="started">Completes when the member has contacted the other sites, or has given up.</param>
-/// <param name="urls">The client URLs of the sites by name, which are empty for a shadow, or <c>null</c>.</param>
-public sealed class MemberRole(Task started, ILookup<string, string>? urls)
+/// <param name="urls">The client URLs of the sites by name, or <c>null</c> if the member has no sites.</param>
+/// <param name="isShadow">Whether the member's flags make it a shadow.</param>
+public sealed class MemberRole(Task started, ILookup<string, string>? urls, bool isShadow = false)
 {
     public static readonly MemberRole WithoutSites = new(Task.CompletedTask, urls: null);
 
@@ -39,5 +40,5 @@ public sealed class MemberRole(Task started, ILookup<string, string>? urls)
     bool IsUnconfirmed(StateView view) =>
         !started.IsCompletedSuccessfully
         && view.Replication.Role == ClusterRole.Primary
-        && (urls is not null || view.Replication.Cluster is not null);
+        && (urls is not null || isShadow || view.Replication.Cluster is not null);
 }

@@ -13,7 +13,7 @@ public sealed record LinkState(uint Tenant, Link Link, ulong Sequence, LinkProgr
     public bool IsCanceling => Link.Intent is LinkIntent.CancelSwitchover or LinkIntent.CancelMove;
 
     /// <summary>Whether the cluster is a standby whose source is etcd.</summary>
-    public bool IsShadow => Tenant == 0 && Link is { Source.IsEtcd: true, Site: "" };
+    public bool IsShadow => Tenant == 0 && Link.IsShadow;
 
     /// <summary>
     /// Whether the cluster follows its source indefinitely, so that its data must stay usable. The data of a move or a
@@ -113,7 +113,7 @@ public sealed class ReplicationView(ReplicationRecord record, ImmutableSortedDic
         {
             null => ClusterRole.Primary,
             { Divergence: not null } => ClusterRole.Fenced,
-            { Source.IsEtcd: true, Site: "" } => ClusterRole.Standby,
+            { IsShadow: true } => ClusterRole.Standby,
             _ when record.Epochs.Count == 0 => ClusterRole.Waiting,
             { Stage: not LinkStage.Monitoring } => ClusterRole.Standby,
             _ when record.Epochs[^1].Rank is null => ClusterRole.Waiting,

@@ -209,7 +209,8 @@ static class ClientApi
         );
         var role = new MemberRole(
             new SiteStartup(node, target, sources, logger).RunAsync(stopping),
-            options.Sites?.Urls ?? (options.Shadow is null ? null : Enumerable.Empty<string>().ToLookup(url => url))
+            options.Sites?.Urls,
+            isShadow: options.Shadow is not null
         );
         LinkMetrics.Observe(node, role, target);
         _ = new LinkRunner(node, target, sources, agents.FindBackedUpRevisionAsync, logger).RunAsync(stopping);
