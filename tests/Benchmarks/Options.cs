@@ -37,6 +37,7 @@ sealed record Options
           --restarts            With --nodes, restart an API server, and then each member in turn.
           --operations          With --nodes, add a member, take a backup and restore it. The run continues until
                                 they are complete.
+          --shadow              With --nodes, measure only etcd, first alone and then with a shadow.
           --connections N       Open this many connections to one member at once.
           --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
                                 of a follower under load.
@@ -132,6 +133,7 @@ sealed record Options
     public int PodsPerNode { get; init; } = 10;
     public bool GpuNodes { get; init; }
     public int Connections { get; init; }
+    public bool Shadow { get; init; }
     public bool Restarts { get; init; }
     public bool Operations { get; init; }
 
@@ -218,6 +220,7 @@ sealed record Options
             "--kubernetes" => this with { Kubernetes = true },
             "--gpu-nodes" => this with { GpuNodes = true },
             "--operations" => this with { Operations = true },
+            "--shadow" => this with { Shadow = true },
             "--restarts" => this with { Restarts = true },
             "--tenants" => this with { Tenants = 100 },
             _ => null,

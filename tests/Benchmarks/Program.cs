@@ -54,7 +54,13 @@ try
     if (options.MeasuresWorkloads && options.ReplicationWorkloads.Any() && options.Targets.Contains(Product.Store))
         Console.WriteLine(await new ReplicationBenchmark(options).RunAsync(stop.Token));
     if (options.Nodes.Count > 0)
-        Console.WriteLine(await NodesBenchmark.RunAsync(options, stop.Token));
+        Console.WriteLine(
+            await (
+                options.Shadow
+                    ? ShadowBenchmark.RunAsync(options, stop.Token)
+                    : NodesBenchmark.RunAsync(options, stop.Token)
+            )
+        );
     if (options.Connections > 0)
         Console.WriteLine(await ConnectionsBenchmark.RunAsync(options, stop.Token));
     if (options.Revisions > 0)

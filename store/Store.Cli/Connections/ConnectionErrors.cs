@@ -20,7 +20,8 @@ static class ConnectionErrors
         (exception as RpcException ?? exception.InnerException as RpcException) switch
         {
             { StatusCode: StatusCode.Unimplemented } =>
-                "the endpoint has no history service; it appears to be an etcd server",
+                "the endpoint has no history service; it appears to be an etcd server"
+                    + (KubeadmShadow.IsInstalled ? $"; its shadow is at {KubeadmShadow.ClientUrl}" : ""),
             { Status.Detail: "etcdserver: user name is empty" } =>
                 "authentication is required; specify --user NAME or set ETCDCTL_USER",
             { } denied when denied.Trailers.GetValue(AuthSetup.RequiredRoleTrailer) is { } role =>
@@ -29,7 +30,7 @@ static class ConnectionErrors
                 "permission denied: the user lacks read or write permission for some keys in this range; specify a"
                     + " smaller range",
             { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(
-                await ConnectionOptions.EndpointsAsync(parsed),
+                await ConnectionOptions.StoreEndpointsAsync(parsed),
                 "timed out"
             ),
             // Without a local cause, the status is the member's own, such as that of a standby that rejects a write.
@@ -47,7 +48,7 @@ static class ConnectionErrors
     /// <summary>Determines why the last endpoint failed, because gRPC reports only that it could not connect.</summary>
     static async Task<string> DescribeFailureAsync(Status status, ParseResult parsed)
     {
-        var endpoints = await ConnectionOptions.EndpointsAsync(parsed);
+        var endpoints = await ConnectionOptions.StoreEndpointsAsync(parsed);
         var causes = new List<Exception>();
         for (var cause = status.DebugException; cause is not null; cause = cause.InnerException)
             causes.Add(cause);

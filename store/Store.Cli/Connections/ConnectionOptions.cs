@@ -55,6 +55,12 @@ public static class ConnectionOptions
             : throw new ConfigurationException("--endpoints must list at least one member");
     }
 
+    /// <summary>Returns the endpoints for a command that etcd cannot serve, but its shadow can.</summary>
+    public static async Task<string[]> StoreEndpointsAsync(ParseResult parsed) =>
+        await EndpointsAsync(parsed) is var endpoints && KubeadmShadow.IsInstalled
+            ? [.. endpoints.Select(KubeadmShadow.Redirect)]
+            : endpoints;
+
     /// <summary>Builds the connection settings for an endpoint.</summary>
     /// <exception cref="ConfigurationException">The endpoint is invalid, or the options are incomplete.</exception>
     public static MemberOptions Read(ParseResult parsed, string endpoint)

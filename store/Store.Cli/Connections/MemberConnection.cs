@@ -24,7 +24,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     /// <exception cref="ClientException">No endpoint responds. The exception describes the last failure.</exception>
     public static async Task<MemberConnection> OpenAsync(ParseResult parsed)
     {
-        var endpoints = await ConnectionOptions.EndpointsAsync(parsed);
+        var endpoints = await ConnectionOptions.StoreEndpointsAsync(parsed);
         for (var i = 0; ; i++)
         {
             var member = new MemberClient(ConnectionOptions.Read(parsed, endpoints[i]));

@@ -24,7 +24,7 @@ public sealed class MoveWorker(IChangeSource source, IChangeTarget target, uint 
         if (plan.Action == LinkAction.Follow && !await stream.FollowAsync())
             plan = planner.Copy(link);
         if (plan.Action == LinkAction.Copy)
-            await stream.CopyAsync(isStaged: false);
+            await stream.CopyAsync(isStaged: link.IsPermanent && !Target.View.Replication.IsCopying);
         if (plan.Problem is { } problem)
         {
             await FailSwitchoverAsync(writer, problem);

@@ -62,6 +62,9 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
         init;
     } = TokenBucket.Unlimited;
 
+    /// <summary>The epochs of a shadow whose copy a migration continues. They replace the one that is derived.</summary>
+    public IReadOnlyList<Epoch> Epochs { get; init; } = [];
+
     bool IsWhole => target != EtcdTarget.Tenant;
 
     public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken)
@@ -86,7 +89,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
             };
         var info = new SourceInfo
         {
-            Epochs = { new Epoch { Id = header.ClusterId ^ salt } },
+            Epochs = { Epochs is [] ? [new Epoch { Id = header.ClusterId ^ salt }] : Epochs },
             Incarnation = header.ClusterId,
             Revision = header.Revision,
             Bytes = status.DbSizeInUse,

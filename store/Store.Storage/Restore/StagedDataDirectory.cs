@@ -1,8 +1,10 @@
 using Store.Raft.Hosting;
 using Store.Raft.Log;
+using Store.State.Engine;
 using Store.State.EtcdFormat;
 using Store.State.StateMachines;
 using Store.Storage.Data;
+using Store.Storage.Engine;
 
 namespace Store.Storage.Restore;
 
@@ -12,6 +14,8 @@ namespace Store.Storage.Restore;
 /// </summary>
 public sealed class StagedDataDirectory : IDisposable
 {
+    const long BatchBytes = 4 << 20;
+
     readonly DataDirectory data;
     readonly OpenedStorage storage;
     readonly DataOwner identity;
@@ -31,7 +35,8 @@ public sealed class StagedDataDirectory : IDisposable
         this.first = first;
         Restored = restored;
         State = StateMachine.Open(storage.Engine, new());
-        State.Apply(first.Entries);
+        // Each call stops after a slice.
+        while (State.Apply(first.Entries, static _ => false).Count > 0) { }
     }
 
     public RestoredState Restored { get; }
@@ -50,6 +55,46 @@ public sealed class StagedDataDirectory : IDisposable
         DataOwner identity,
         PersistRequest first,
         RestoreOptions options
+    ) => Create(dataDirectory, walDirectory, identity, first, engine => StateRestore.Run(read, options, engine));
+
+    /// <summary>Creates a directory with the identity, the state and the history of another, which is unchanged.</summary>
+    /// <param name="original">The data directory of a stopped member that is the only one in its cluster.</param>
+    /// <exception cref="StorageException">The original is in use, incomplete or corrupt.</exception>
+    public static StagedDataDirectory Clone(string original, string dataDirectory)
+    {
+        using var source = InspectedDirectory.Read(original);
+        if (source is not { InUse: false, Problems: [], Identity: { } identity, Log: { } log, State: { } rows })
+            throw new StorageException(
+                source.Problems is [var problem, ..] ? problem : $"{original}: the directory is in use or has no data"
+            );
+        var first = new PersistRequest(0, new(log.HardState.Term, identity.Member, default), log.Entries, null);
+        var clone = Create(dataDirectory, walDirectory: null, identity, first, engine => CopyRows(rows, engine));
+        clone.State.FinishSlices();
+        return clone;
+    }
+
+    static RestoredState CopyRows(RocksEngine from, IKeyValueEngine to)
+    {
+        var batch = new EngineBatch();
+        foreach (var table in Enum.GetValues<Table>())
+        foreach (var (key, value) in from.Scan(table, default, to: null))
+        {
+            batch.Put(table, key, value);
+            if (batch.SizeBytes < BatchBytes)
+                continue;
+            to.Write(batch);
+            batch.Clear();
+        }
+        to.Write(batch);
+        return default;
+    }
+
+    static StagedDataDirectory Create(
+        string dataDirectory,
+        string? walDirectory,
+        DataOwner identity,
+        PersistRequest first,
+        Func<IKeyValueEngine, RestoredState> fill
     )
     {
         var data = DataDirectory.Open(dataDirectory, walDirectory);
@@ -58,7 +103,7 @@ public sealed class StagedDataDirectory : IDisposable
         {
             storage = data.OpenStorage(identity, new(), new());
             data.BeginRestore();
-            return new(data, storage, identity, first, StateRestore.Run(read, options, storage.Engine));
+            return new(data, storage, identity, first, fill(storage.Engine));
         }
         catch
         {

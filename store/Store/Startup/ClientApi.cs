@@ -87,7 +87,7 @@ static class ClientApi
         );
         var table = new MethodTable([
             .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, logger),
-            .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry)),
+            .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry, Time)),
             .. replication,
         ]);
         StartTenantJobs(

@@ -11,6 +11,10 @@ sealed class MemberUsage(IReadOnlyList<MemberProcess> members)
     /// <summary>The CPU time of all members since the first sample.</summary>
     public TimeSpan Cpu => cpuByProcess.Values.Aggregate(TimeSpan.Zero, (sum, cpu) => sum + cpu.Last - cpu.First);
 
+    /// <summary>The same for one member that has not restarted.</summary>
+    public TimeSpan CpuOf(MemberProcess member) =>
+        cpuByProcess[member.ProcessId].Last - cpuByProcess[member.ProcessId].First;
+
     /// <summary>The highest sample of any member.</summary>
     public long ResidentBytes { get; private set; }
 

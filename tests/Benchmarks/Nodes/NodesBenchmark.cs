@@ -68,7 +68,7 @@ static class NodesBenchmark
     /// seconds in page faults, and the result would describe the host. The operations need the memory for a fourth
     /// member.
     /// </remarks>
-    static string EtcdMemoryLock(Options options, int nodes)
+    public static string EtcdMemoryLock(Options options, int nodes)
     {
         const long PodBytes = 10_000,
             HistoryBytesPerNode = 200_000;

@@ -38,6 +38,9 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
     /// <summary>The initial members. The operations add another one for a while.</summary>
     MemberProcess[] Members { get; } = [.. target.Cluster.Members];
 
+    /// <summary>Runs while the load is measured, until it is canceled.</summary>
+    public Func<CancellationToken, Task> Observer { get; init; } = _ => Task.CompletedTask;
+
     TimeSpan CompactionInterval => TimeSpan.FromMinutes(Math.Min(5, options.NodesDuration.TotalMinutes / 2));
 
     /// <summary>
@@ -72,7 +75,7 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
             await load.Loop.InvokeAsync(load.Start);
             await MeasureAsync(WarmUp, Task.CompletedTask);
             var disturbances = DisturbAsync(restart);
-            background.Add(disturbances);
+            background.AddRange(disturbances, Observer(stop));
             return await MeasureAndDrainAsync(disturbances);
         }
         finally

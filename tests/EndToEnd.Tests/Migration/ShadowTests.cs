@@ -53,6 +53,19 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    public async Task A_shadow_follows_and_replaces_etcd_3_4()
+    {
+        await using var shadow = await CreateAsync(etcdProgram: Binaries.Etcd34Server);
+        await shadow.StartAsync();
+        await MigrationTests.FillAsync(shadow.Etcd[0], seed: 1);
+
+        await shadow.RequireEqualAsync();
+
+        (await shadow.RunAsync("standby promote")).Succeeded();
+        await PutAsync(shadow.Member);
+    }
+
+    [Fact]
     public async Task The_copy_is_rate_limited_and_waits_for_a_sufficient_quota()
     {
         await using var shadow = await CreateAsync(flags: "--shadow-rate-limit=2MiB");

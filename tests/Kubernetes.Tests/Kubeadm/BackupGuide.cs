@@ -8,8 +8,6 @@ namespace Kubernetes.Tests;
 /// </summary>
 sealed partial class BackupGuide(KubeadmHost[] hosts)
 {
-    static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "store/docs/kubeadm-backups.md"));
-
     public string Members => string.Join(',', hosts.Select(host => $"{host.Name}=https://{host.Address}:2380"));
 
     /// <summary>Installs the agents. The hosts share <paramref name="storage"/> as they would an NFS export.</summary>
@@ -68,12 +66,16 @@ sealed partial class BackupGuide(KubeadmHost[] hosts)
 
     public Task SaveSnapshotAsync() => hosts[0].RunAsync($"{Variables(hosts[0])}\n{Block("snapshot save")}");
 
-    string Variables(KubeadmHost host) =>
+    public string Variables(KubeadmHost host) =>
         $"ID=restore-1 DATA=/var/lib/etcd NAME={host.Name} IP={host.Address} MEMBERS={Members}";
 
-    static string Block(string part) =>
-        Assert.Single(ShellBlock().Matches(Page).Select(block => block.Groups[1].Value), block =>
-            block.Contains(part, StringComparison.Ordinal)
+    /// <summary>Returns the only shell block of a page in store/docs that contains the text.</summary>
+    public static string Block(string part, string page = "kubeadm-backups.md") =>
+        Assert.Single(
+            ShellBlock()
+                .Matches(File.ReadAllText(Repository.At("store/docs", page)))
+                .Select(block => block.Groups[1].Value),
+            block => block.Contains(part, StringComparison.Ordinal)
         );
 
     [GeneratedRegex("```sh\n(.*?)```", RegexOptions.Singleline)]

@@ -45,6 +45,7 @@ public sealed class LoopbackShadow : IAsyncDisposable
         int etcdSize = 1,
         int size = 1,
         ClusterCertificates? certificates = null,
+        string? etcdProgram = null,
         params string[] flags
     )
     {
@@ -52,7 +53,10 @@ public sealed class LoopbackShadow : IAsyncDisposable
         try
         {
             foreach (var member in shadow.Etcd.Members)
+            {
+                member.Program = etcdProgram ?? member.Program;
                 shadow.StartEtcd(member);
+            }
             await shadow.Etcd.WaitUntilReadyAsync(Token);
             await shadow.PutAsync("first");
             return shadow;

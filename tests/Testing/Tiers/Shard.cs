@@ -42,6 +42,7 @@ public enum Shard
     KubeadmImage,
     KubeadmRecovery,
     KubeadmLarge,
+    KubeadmShadow,
     KubeadmKillsCopying,
     KubeadmKillsSwitching,
     KubeadmKillsJoining,

@@ -3,6 +3,7 @@ import { ago, duration, plural, size, time } from './format.js';
 
 const NEAR_QUOTA = 0.8;
 const MAX_BACKUP_LAG_MS = 300e3;
+const MAX_STANDBY_LAG_MS = 60e3;
 const CERTIFICATE_WARNING_MS = 14 * 86400e3;
 
 const critical = (title, advice, command) => ({ level: 'critical', title, advice, command });
@@ -23,6 +24,17 @@ function* quorumProblems(cluster) {
   if (status.isRecovering || status.isRebuilding)
     yield warning('This member is resyncing from the other members',
       'It recovers automatically. Keep the other members running until it has finished.');
+}
+
+function* standbyProblems({ health: { standby } }) {
+  if (!standby) return;
+  const [self, source] = standby.is_shadow ? ['shadow', 'etcd'] : ['standby', 'the primary'];
+  const details = ['This command shows the details:', 'store standby status'];
+  if (standby.is_blocked)
+    yield critical(`This ${self} does not follow ${source}, so it lacks the latest changes`, ...details);
+  else if (standby.is_copying) yield warning(`This ${self} is copying ${source}`, ...details);
+  else if (standby.lag_ms > MAX_STANDBY_LAG_MS)
+    yield warning(`This ${self} is ${duration(standby.lag_ms)} behind ${source}`, ...details);
 }
 
 function* storageProblems({ status, members }) {
@@ -71,7 +83,8 @@ export function assess(cluster, failedAt) {
   const problems = failedAt
     ? [critical(`This member has not responded since ${time(failedAt)}`,
       'This page may be stale. Check that the member is running, and "store console" too if you use it.')]
-    : [quorumProblems, storageProblems, certificateProblems, backupProblems].flatMap(find => [...find(cluster)]);
+    : [quorumProblems, standbyProblems, storageProblems, certificateProblems, backupProblems]
+      .flatMap(find => [...find(cluster)]);
   const { critical: urgent = [], warning: others = [] } = Object.groupBy(problems, ({ level }) => level);
   if (urgent.length) return { level: 'critical', title: 'Action required', problems: [...urgent, ...others] };
   if (others.length)

@@ -22,6 +22,12 @@ async function readCluster(signal) {
   return { members, status, health, backups };
 }
 
+function describeRole({ members, health: { standby } }, leader) {
+  if (!standby) return `${plural(members.length, 'member')}, leader: ${leader.name}`;
+  const role = standby.is_shadow ? 'Read-only shadow of etcd' : 'Read-only standby';
+  return standby.verified_ms ? `${role}, verified ${ago(standby.verified_ms)}` : role;
+}
+
 function Health({ cluster, failedAt }) {
   const { level, title, problems } = assess(cluster, failedAt);
   const leader = !failedAt && cluster.members.find(({ ID }) => ID === cluster.status.leader);
@@ -30,7 +36,7 @@ function Health({ cluster, failedAt }) {
       <div class="verdict" role="status">
         <${Icon} name=${level} />
         <h2>${title}</h2>
-        ${leader && html`<span>${plural(cluster.members.length, 'member')}, leader: ${leader.name}</span>`}
+        ${leader && html`<span>${describeRole(cluster, leader)}</span>`}
       </div>
       ${problems.map(problem => html`
         <div class="problem">

@@ -141,13 +141,30 @@ static class AgentCommand
 
     static readonly MemberFlagOptions Logging = MemberFlagOptions.Only("log-level", "log-format");
 
+    /// <summary>The options that determine when backups are taken, and how long they are kept.</summary>
+    public static IEnumerable<Option> PolicyOptions =>
+        [
+            IncrementalInterval,
+            FullInterval,
+            FullRateLimit,
+            VerificationInterval,
+            PitrRetentionDays,
+            KeepHourly,
+            KeepDaily,
+            KeepWeekly,
+            KeepMin,
+        ];
+
+    /// <summary>Checks the values of flags that another command passes to the agent.</summary>
+    /// <exception cref="ConfigurationException">A value is invalid.</exception>
+    public static void Check(string[] flags) => ReadOptions(Create().Parse(flags));
+
     public static Command Create()
     {
         var command = new Command("agent", Description)
             .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ClusterName, ScratchDir, ScratchLimit])
             .WithOptions([Endpoint, .. ConnectionSettings.All])
-            .WithOptions([IncrementalInterval, FullInterval, FullRateLimit, VerificationInterval])
-            .WithOptions([PitrRetentionDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
+            .WithOptions([.. PolicyOptions, GarbageGrace])
             .WithOptions([MetricsUrl, ControlUrl, .. Logging.All]);
         command.SetAction(RunAsync);
         return command;

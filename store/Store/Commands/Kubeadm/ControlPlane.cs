@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Store.Cli.KubernetesApi;
+using Store.Commands.Migrate;
 
 namespace Store.Commands.Kubeadm;
 
@@ -47,8 +48,23 @@ sealed class ControlPlane(ApiServer api)
         (await PodsAsync(component, member)).Any(pod => IdOf(pod) == id);
 
     /// <summary>Returns whether the kubelet has deleted the mirror pod, or has never created it.</summary>
-    public async Task<bool> IsDeletedAsync(TemporaryPod temporary) =>
-        !(await PodsAsync(TemporaryPod.BridgeName)).Any(pod => IdOf(pod) == temporary.Id);
+    public async Task<bool> IsDeletedAsync(string component, string id) =>
+        !(await PodsAsync(component)).Any(pod => IdOf(pod) == id);
+
+    /// <summary>Returns the names of the etcd members whose nodes run a shadow.</summary>
+    public async Task<IReadOnlyList<string>> FindShadowsAsync() =>
+        [.. (await PodsAsync(ShadowPod.Name)).SelectMany(MemberNamesOf)];
+
+    /// <exception cref="MigrationException">A container of the pod has failed.</exception>
+    public async Task<bool> IsRunningAsync(ShadowPod shadow, EtcdManifest member)
+    {
+        var status = (await PodsAsync(ShadowPod.Name, member)).FirstOrDefault(pod => IdOf(pod) == shadow.Id)?["status"];
+        // A container that runs now may have failed earlier, for example when the node was restarted.
+        foreach (var container in Items(status?["containerStatuses"]).Where(one => one["state"]?["running"] is null))
+            if (FailureOf(container) is { } failure)
+                throw new MigrationException($"the container {container["name"]} does not run: {failure}");
+        return (string?)status?["phase"] == "Running";
+    }
 
     public async Task<bool> IsBridgeRunningAsync(EtcdManifest member) =>
         (await PodsAsync(TemporaryPod.BridgeName, member)).Any(pod => (string?)pod["status"]?["phase"] == "Running");
@@ -82,7 +98,7 @@ sealed class ControlPlane(ApiServer api)
     async Task<IEnumerable<JsonNode>> PodsAsync(string component, EtcdManifest member) =>
         from pod in await PodsAsync(component)
         where pod["metadata"]?["deletionTimestamp"] is null
-        where Items(ServerOf(pod)?["command"]).Any(word => (string?)word == $"--name={member.Name}")
+        where MemberNamesOf(pod).Contains(member.Name)
         select pod;
 
     async Task<IEnumerable<JsonNode>> PodsAsync(string component) =>
@@ -90,8 +106,12 @@ sealed class ControlPlane(ApiServer api)
 
     static string? IdOf(JsonNode pod) => (string?)pod["metadata"]?["annotations"]?[TemporaryPod.IdAnnotation];
 
-    static JsonNode? ServerOf(JsonNode pod) =>
-        Items(pod["spec"]?["containers"]).FirstOrDefault(container => (string?)container["name"] == "etcd");
+    static IEnumerable<string> MemberNamesOf(JsonNode pod) =>
+        from container in Items(pod["spec"]?["containers"])
+        from word in Items(container["command"])
+        let flag = ((string)word!).Split('=', 2)
+        where flag is ["--name", _]
+        select flag[1];
 
     static KubeadmConfiguration ConfigurationOf(JsonNode configMap) =>
         new(

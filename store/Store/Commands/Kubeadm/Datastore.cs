@@ -2,6 +2,7 @@ using Grpc.Core;
 using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.Protocol.Replication;
 using Store.Replication.Sources;
 using static Store.Protocol.Etcdserverpb.Maintenance;
 
@@ -62,6 +63,14 @@ sealed class Datastore(MemberOptions options) : IDisposable
                 }
             }
         );
+
+    /// <summary>Returns the link of a shadow, or <c>null</c> if it has none.</summary>
+    public async Task<LinkStatus?> LinkAsync() =>
+        (
+            await CallAsync(
+                (channel, call) => new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call)
+            )
+        ).Cluster;
 
     public async Task<IReadOnlyList<Member>> MembersAsync() =>
         (

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Client;
 using Store.Commands.Migrate;
 using YamlDotNet.RepresentationModel;
 
@@ -70,6 +71,24 @@ sealed class EtcdManifest
         long.TryParse(Flag("quota-backend-bytes"), CultureInfo.InvariantCulture, out var bytes) && bytes != 0
             ? (bytes < 0 ? long.MaxValue : bytes)
             : 2L << 30;
+
+    /// <summary>The node's paths of kubeadm's CA and health check certificate, or <c>null</c> without TLS.</summary>
+    public (string CA, string Certificate, string Key)? ClientFiles =>
+        HostFile("trusted-ca-file") is { } trusted
+        && Path.Combine(Path.GetDirectoryName(trusted)!, "healthcheck-client") is var client
+            ? (trusted, $"{client}.crt", $"{client}.key")
+            : null;
+
+    /// <summary>Adds the <see cref="ClientFiles"/> that the options do not specify.</summary>
+    public MemberOptions WithClientFiles(MemberOptions options) =>
+        ClientFiles is var (ca, certificate, key)
+            ? options with
+            {
+                CAFile = options.CAFile ?? ca,
+                CertFile = options.CertFile ?? certificate,
+                KeyFile = options.KeyFile ?? key,
+            }
+            : options;
 
     /// <summary>Returns the value of a flag, or <c>null</c> if it is not set. The last occurrence wins.</summary>
     public string? Flag(string name) =>

@@ -4,7 +4,6 @@ using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.KubernetesApi;
 using Store.Cli.Options;
-using Store.Client;
 using Store.Commands.Migrate;
 using Store.Node.Versioning;
 using Store.Protocol;
@@ -23,6 +22,7 @@ static class KubeadmCommand
         changes, copies the data, replaces the static pods and updates kubeadm's configuration. If it is
         interrupted, run it again to resume, or run `store kubeadm rollback`. On a node that already runs
         StoreCluster, it repairs kubeadm's configuration and removes the learners of failed joins.
+        If a node has a shadow, the new cluster continues its data, history and backups.
         The default credentials are kubeadm's CA and health check client certificate.
         """;
 
@@ -52,8 +52,9 @@ static class KubeadmCommand
             "--initial-cluster",
             "VALUE",
             "All nodes on which you restore --snapshot, as NAME=PEER-URL pairs that are separated by commas."
-        ),
-        KubernetesDirectory = Value(
+        );
+
+    internal static readonly Option<string> KubernetesDirectory = Value(
             "--kubernetes-dir",
             "DIR",
             "Directory that contains admin.conf and the static pod manifests.",
@@ -71,17 +72,11 @@ static class KubeadmCommand
                 + " confirmation."
         );
 
+    internal static Option[] NodeOptions => [KubernetesDirectory, KubeconfigFile];
+
     public static Command Create()
     {
-        Option[] common =
-        [
-            DryRun,
-            DiscardWrites,
-            Vocabulary.Yes,
-            KubernetesDirectory,
-            KubeconfigFile,
-            .. ConnectionSettings.All,
-        ];
+        Option[] common = [DryRun, DiscardWrites, Vocabulary.Yes, .. NodeOptions, .. ConnectionSettings.All];
         var migrate = new Command("migrate", MigrateDescription).WithOptions([StoreImage, .. common]);
         migrate.SetAction(parsed =>
         {
@@ -96,8 +91,9 @@ static class KubeadmCommand
             .. common,
         ]);
         rollback.SetAction(parsed => RunAsync(parsed, ServerKind.Etcd, parsed.GetValue(EtcdImage)));
-        return new("kubeadm", "Migrate a kubeadm cluster from etcd to StoreCluster, or back.")
+        return new("kubeadm", "Shadow the etcd of a kubeadm cluster, migrate it to StoreCluster, or return to etcd.")
         {
+            ShadowCommand.Create(),
             migrate,
             rollback,
             CreateGate(),
@@ -113,11 +109,7 @@ static class KubeadmCommand
             parsed.GetValue(DiscardWrites),
             ReadSnapshot(parsed)
         );
-        var directory = parsed.GetValue(KubernetesDirectory)!;
-        if (!Environment.IsPrivilegedProcess || !Directory.Exists(Path.Combine(directory, "manifests")))
-            throw new ConfigurationException(
-                $"run this command as root on a kubeadm control plane node, which has {directory}/manifests"
-            );
+        var directory = RequireNode(parsed);
         if (!IsConfirmed(parsed, request))
             return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
         using var signals = new StopSignals();
@@ -127,12 +119,12 @@ static class KubeadmCommand
         var wasUnfinished = NodeFiles.HasPlan(directory);
         try
         {
-            using var api = ApiServer.Open(parsed.GetValue(KubeconfigFile) ?? Path.Combine(directory, "admin.conf"));
-            api.Timeout = ApiTimeout;
+            using var api = OpenApiServer(parsed, directory);
             var progress = new StepReporter(Report, signals.Stopping);
             var host = new NodeHost(
                 directory,
-                (manifest, url) => Credentials(parsed, manifest, new(url)),
+                (manifest, url) =>
+                    manifest.WithClientFiles(ConnectionSettings.Read(FlagReader.WithVariables(parsed), new(url))),
                 new(api),
                 progress
             );
@@ -173,7 +165,25 @@ static class KubeadmCommand
             $"This discards all writes since the {(request.Snapshot is null ? "switchover" : "snapshot")}. Continue?"
         );
 
-    static FileStream Lock(string directory)
+    /// <summary>Returns the Kubernetes directory.</summary>
+    /// <exception cref="ConfigurationException">The user is not root, or this is no control plane node.</exception>
+    internal static string RequireNode(ParseResult parsed) =>
+        parsed.GetRequiredValue(KubernetesDirectory) is var directory
+        && Environment.IsPrivilegedProcess
+        && Directory.Exists(Path.Combine(directory, "manifests"))
+            ? directory
+            : throw new ConfigurationException(
+                $"run this command as root on a kubeadm control plane node, which has {directory}/manifests"
+            );
+
+    internal static ApiServer OpenApiServer(ParseResult parsed, string directory)
+    {
+        var api = ApiServer.Open(parsed.GetValue(KubeconfigFile) ?? Path.Combine(directory, "admin.conf"));
+        api.Timeout = ApiTimeout;
+        return api;
+    }
+
+    internal static FileStream Lock(string directory)
     {
         try
         {
@@ -182,25 +192,11 @@ static class KubeadmCommand
         }
         catch (IOException e)
         {
-            throw new ConfigurationException($"wait for the other migration command on this node to exit: {e.Message}");
+            throw new ConfigurationException($"wait for the other `store kubeadm` command to exit: {e.Message}");
         }
     }
 
-    static MemberOptions Credentials(ParseResult parsed, EtcdManifest manifest, Uri url)
-    {
-        var specified = ConnectionSettings.Read(FlagReader.WithVariables(parsed), url);
-        if (manifest.HostFile("trusted-ca-file") is not { } trusted)
-            return specified;
-        var client = Path.Combine(Path.GetDirectoryName(trusted)!, "healthcheck-client");
-        return specified with
-        {
-            CAFile = specified.CAFile ?? trusted,
-            CertFile = specified.CertFile ?? $"{client}.crt",
-            KeyFile = specified.KeyFile ?? $"{client}.key",
-        };
-    }
-
-    static void Report(string line)
+    internal static void Report(string line)
     {
         try
         {

@@ -180,7 +180,11 @@ sealed class KubeadmMigration(NodeHost host)
             await ReconcileAsync(request, manifest, local);
             return null;
         }
-        var nodes = Preflight.NodesOf(await local.MembersAsync(), manifest);
+        var shadows = source == ServerKind.Etcd ? await controlPlane.FindShadowsAsync() : [];
+        List<ControlPlaneNode> nodes =
+        [
+            .. Preflight.NodesOf(await local.MembersAsync(), manifest).OrderBy(node => !shadows.Contains(node.Name)),
+        ];
         var image = request.Image
             ?? (await controlPlane.ReadConfigurationAsync()).Previous?.Image
             ?? host.FilesOf(manifest).PreviousEtcdImage

@@ -12,7 +12,10 @@ sealed record ControlPlaneNode(string Name, string PeerUrl, string ClientUrl);
 /// <param name="Target">The server that the node runs when the migration is complete.</param>
 /// <param name="Source">The server whose data the node had when the migration began.</param>
 /// <param name="Manifest">The original static pod manifest.</param>
-/// <param name="Nodes">All nodes, sorted by name. The first one copies the data, and the others then join it.</param>
+/// <param name="Nodes">
+/// All nodes, sorted by name, except that a node with a shadow comes first. The first one copies the data, and the
+/// others then join it.
+/// </param>
 /// <param name="Timestamp">The start time, as it appears in the names of the directories that are kept.</param>
 /// <param name="Snapshot">The snapshot that replaces the data, or <c>null</c> if the current data is migrated.</param>
 sealed record MigrationPlan(

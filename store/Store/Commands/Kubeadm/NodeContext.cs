@@ -36,6 +36,7 @@ sealed class NodeContext : IAsyncDisposable
         New = Old.WithImage(plan.TargetImage);
         Self = plan.Nodes.First(node => node.PeerUrl == Old.PeerUrl);
         Files = new(kubernetesDirectory, Old.HostDataDirectory);
+        Shadow = new(kubernetesDirectory);
         Local = Connect(Self.ClientUrl);
         First = Connect(plan.First.ClientUrl);
         Records = new(First, Self.Name);
@@ -47,6 +48,7 @@ sealed class NodeContext : IAsyncDisposable
     public EtcdManifest Old { get; }
     public EtcdManifest New { get; }
     public NodeFiles Files { get; }
+    public ShadowFiles Shadow { get; }
     public Datastore Local { get; }
     public Datastore First { get; }
     public NodeRecords Records { get; }
@@ -57,7 +59,7 @@ sealed class NodeContext : IAsyncDisposable
 
     public Datastore Connect(string clientUrl) => new(credentials(clientUrl));
 
-    public NodeRecord Record(NodePhase phase) => new(Self.Name, Self.PeerUrl, Plan.TargetImage, phase);
+    public NodeRecord Record(NodePhase phase) => new(Self.Name, Self.PeerUrl, Plan.TargetImage, phase, Plan.First.Name);
 
     public Task PublishAsync(NodePhase phase) => Records.PublishAsync(Record(phase));
 

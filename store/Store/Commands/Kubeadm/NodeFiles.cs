@@ -168,8 +168,12 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
 
     public void WritePod(string name, string manifest)
     {
-        if (HasPod(name, manifest))
-            return;
+        if (!HasPod(name, manifest))
+            WriteManifest(kubernetesDirectory, name, manifest);
+    }
+
+    public static void WriteManifest(string kubernetesDirectory, string name, string manifest)
+    {
         // The kubelet ignores files whose names start with a dot.
         var hidden = ManifestPath(kubernetesDirectory, $".{name}");
         Disk.WriteAtomically(hidden, Encoding.UTF8.GetBytes(manifest));
@@ -288,7 +292,7 @@ sealed class NodeFiles(string kubernetesDirectory, string dataDirectory)
         Disk.SyncDirectory(Path.GetDirectoryName(from)!);
     }
 
-    static void RemoveFile(string path)
+    public static void RemoveFile(string path)
     {
         if (!File.Exists(path))
             return;

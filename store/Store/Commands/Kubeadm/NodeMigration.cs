@@ -29,6 +29,8 @@ sealed class NodeMigration(NodeContext node)
             await progress.RetryAsync("the API server", () => node.ControlPlane.ConfigureAsync(plan, dryRun: false));
         }
         await HandOverAsync();
+        if (node.Shadow.Retire(node.New))
+            progress.Step("backup", $"the static pod {ShadowPod.AgentPodName} continues the shadow's backups");
         await FinishAsync($"{plan.TargetImage}; its previous data is in {files.KeptDirectory(plan.Source, plan)}");
     }
 
@@ -40,6 +42,7 @@ sealed class NodeMigration(NodeContext node)
         await RestoreOldServerAsync();
         // The removed nodes do not join while an earlier command's record announces a switchover.
         await progress.RetryAsync("the cluster to accept writes", node.Records.WithdrawAsync);
+        node.Shadow.Resume();
         await FinishAsync($"{node.Old.Image} with its original data");
     }
 

@@ -17,7 +17,8 @@ enum NodePhase
 }
 
 /// <summary>The state that a running migration command reports to the commands on the other nodes.</summary>
-sealed record NodeRecord(string Name, string PeerUrl, ServerImage Image, NodePhase Phase);
+/// <param name="First">The first node of its plan. Plans differ if a shadow was added or removed between them.</param>
+sealed record NodeRecord(string Name, string PeerUrl, ServerImage Image, NodePhase Phase, string First);
 
 /// <summary>
 /// Shares <see cref="NodeRecord"/>s through the cluster that is being migrated, so the nodes need no other connection

@@ -1,9 +1,11 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Store.Cli.Connections;
 using Store.Commands.Migrate;
 using Store.Config;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
 using Store.Storage.Files;
 using Store.Telemetry.Logging;
 
@@ -55,6 +57,8 @@ sealed class Preflight(NodeContext node)
         foreach (var member in node.Plan.Nodes)
             problems.AddRange(await CheckAsync(() => CheckMemberAsync(member)), await CheckPeerAsync(member));
         problems.Add(await CheckAsync(CheckDiskAsync));
+        if (node.Plan.Target == ServerKind.StoreCluster && node.Shadow.Pod is not null)
+            problems.Add(await CheckShadowAsync());
         if (node.Plan.Target == ServerKind.Etcd)
             problems.Add(await CheckAsync(async () => CheckQuota(node.New, (await node.Local.StatusAsync()).DbSize)));
         problems.Add(await CheckAsync(CheckConfigurationAsync));
@@ -165,6 +169,26 @@ sealed class Preflight(NodeContext node)
     /// <summary>The first node holds a snapshot and the copy at the same time. Every node keeps its old data.</summary>
     async Task<string?> CheckDiskAsync() =>
         CheckDisk(node.Old, (await node.Local.StatusAsync()).DbSize * (node.IsFirst ? 2 : 1));
+
+    async Task<string?> CheckShadowAsync()
+    {
+        const string Remove = "run `store kubeadm shadow remove` to migrate without its history";
+        if (!node.IsFirst)
+            return $"the migration starts on {node.Plan.First.Name}, and cannot use the shadow on this node; {Remove}";
+        using var shadow = node.Connect(KubeadmShadow.ClientUrl);
+        try
+        {
+            return
+                await shadow.LinkAsync()
+                    is { Link: { Stage: LinkStage.Following, Copy: null, Divergence: null }, Progress.Problem: null }
+                ? CheckDisk(node.Old, 2 * (await shadow.StatusAsync()).DbSize)
+                : $"the shadow does not follow etcd; see `store standby status`, or {Remove}";
+        }
+        catch (RequestFailedException e)
+        {
+            return $"cannot query the shadow ({e.Message}); repair it with `store kubeadm shadow start`, or {Remove}";
+        }
+    }
 
     async Task<string?> CheckConfigurationAsync()
     {

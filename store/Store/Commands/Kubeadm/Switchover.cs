@@ -33,9 +33,35 @@ sealed class Switchover(NodeContext node)
             $"--initial-advertise-peer-urls={node.Old.PeerUrl}",
             $"--initial-cluster-token={token}",
         ]);
-        Report("copying the data while etcd keeps serving the API server");
         var trigger = new SwitchOver(RemoveOtherMembersAsync, "the switchover starts when all nodes are ready");
-        await new Migration(source, member, trigger, Report).RunAsync(progress.Stopping);
+        try
+        {
+            var migration = new Migration(source, member, trigger, Report) { Shadow = await PauseShadowAsync() };
+            Report("copying the data while etcd keeps serving the API server");
+            await migration.RunAsync(progress.Stopping);
+        }
+        catch
+        {
+            node.Shadow.Resume();
+            throw;
+        }
+    }
+
+    /// <summary>Stops the node's shadow and returns its data directory, or <c>null</c> if the node has none.</summary>
+    async Task<string?> PauseShadowAsync()
+    {
+        if (node.Shadow.Pod is not { } shadow)
+            return null;
+        // The backups pause too, and the other nodes need the mirror pod to determine the first node.
+        await progress.WaitAsync("the other control plane nodes", FindUnreadyAsync, Timeout.InfiniteTimeSpan);
+        progress.Step("shadow", "stopping the shadow, whose data and history the new cluster continues");
+        node.Shadow.Pause();
+        // An orphaned mirror pod would block the kubelet during the switchover. See TemporaryPod.Idle.
+        await progress.WaitAsync("the kubelet to stop the shadow", async () =>
+            !ShadowFiles.IsRunningOn(shadow.DataDirectory)
+            && await node.ControlPlane.IsDeletedAsync(ShadowPod.Name, shadow.Id)
+        );
+        return shadow.DataDirectory;
     }
 
     async Task CopyToEtcdAsync(string token)
@@ -71,7 +97,7 @@ sealed class Switchover(NodeContext node)
         await node.RunRestorePodAsync(restore);
         // An orphaned mirror pod would block the kubelet during the switchover. See TemporaryPod.Idle.
         await progress.WaitAsync($"the kubelet to delete the {restore.Name} pod", () =>
-            node.ControlPlane.IsDeletedAsync(restore)
+            node.ControlPlane.IsDeletedAsync(TemporaryPod.BridgeName, restore.Id)
         );
     }
 
@@ -112,10 +138,14 @@ sealed class Switchover(NodeContext node)
         var problems =
             from member in await OtherMembersAsync()
             let record = records.FirstOrDefault(record => member.PeerURLs.Contains(record.PeerUrl))
-            where record?.Image != node.Plan.TargetImage || record.Phase != NodePhase.Ready
-            select record is null
-                ? $"run the same command on {member.Name}"
-                : $"{record.Name} is migrating to {record.Image}";
+            where
+                record?.Image != node.Plan.TargetImage
+                || record.Phase != NodePhase.Ready
+                || record.First != node.Self.Name
+            select record is null ? $"run the same command on {member.Name}"
+            : record.First != node.Self.Name
+                ? $"{record.Name} waits for {record.First}; run `store kubeadm rollback` on all nodes, and start again"
+            : $"{record.Name} is migrating to {record.Image}";
         return string.Join("; ", problems) is [_, ..] text ? text : null;
     }
 

@@ -9,6 +9,7 @@ using Store.Replication.Sources;
 using Store.State.Keyspaces;
 using Store.State.Links;
 using Store.State.Membership;
+using Store.State.Views;
 using Store.Storage.Restore;
 
 namespace Store.Commands.Migrate;
@@ -27,6 +28,12 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
 
     volatile StagedTarget? target;
     long fencedAt;
+
+    /// <summary>
+    /// The data directory of a stopped shadow of etcd, or <c>null</c>. The migration then continues a clone of it, so
+    /// the new cluster has the shadow's history and backup set, and a failure leaves the shadow unchanged too.
+    /// </summary>
+    public string? Shadow { get; init; }
 
     /// <summary>The current stage, for progress reporting while the migration runs.</summary>
     public MigrationStage Stage =>
@@ -57,28 +64,25 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var snapshot = Path.TrimEndingDirectorySeparator(Path.GetFullPath(member.DataDirectory)) + ".etcd-snapshot";
-        using var source = new EtcdSource(etcd, snapshot, EtcdTarget.Migration);
-        source.Interrupted += reason => log(RestartReason = $"{reason}; restarting from a new snapshot");
-        source.Fenced += () =>
-        {
-            fencedAt = Stopwatch.GetTimestamp();
-            log("etcd is now read-only");
-        };
         // A connection error is retried only after etcd has responded, because it could be caused by a wrong option.
         Cluster = (await etcd.HeaderAsync(stopping)).ClusterId;
-        using var staged = CreateDirectory();
+        using var staged = Shadow is null ? CreateDirectory() : StagedDataDirectory.Clone(Shadow, member.DataDirectory);
         var standby = new StagedTarget(staged.State);
-        standby.Require(new() { Replication = new() { Create = new() { Id = standby.NewId() } } });
+        if (Shadow is null)
+            standby.Require(new() { Replication = new() { Create = new() { Id = standby.NewId() } } });
+        else
+            AdoptShadow(standby);
+        using var source = OpenSource(standby.View);
         target = standby;
         try
         {
             await SwitchOverAsync(new MoveWorker(source, standby, tenant: 0), stopping);
-            var hash = await CompareAsync(standby, source, stopping);
+            // HashKV includes the row of a revision bump, which only the process that copied it has seen.
+            var hash = Shadow is null ? $", hash {await CompareAsync(standby, source, stopping)}" : "";
             staged.Finish();
             log(
                 $"verified that the migrated data matches etcd after"
-                    + $" {Stopwatch.GetElapsedTime(fencedAt).TotalSeconds:0.0} s: revision {Revision}, hash {hash}"
+                    + $" {Stopwatch.GetElapsedTime(fencedAt).TotalSeconds:0.0} s: revision {Revision}{hash}"
             );
         }
         catch when (MayBeFenced)
@@ -86,6 +90,30 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
             await UnfenceAsync(source);
             throw;
         }
+    }
+
+    void AdoptShadow(StagedTarget clone)
+    {
+        if (clone.View is not { Cluster.Members.Count: 1, Replication.Cluster.IsShadow: true })
+            throw new MigrationException($"{Shadow} is not the data of a shadow with one member; remove the shadow");
+        clone.SetPeerUrls(member.InitialAdvertisePeerUrls);
+        log($"continuing with the shadow's data and history at revision {clone.View.Revision}");
+    }
+
+    EtcdSource OpenSource(StateView copy)
+    {
+        var snapshot = Path.TrimEndingDirectorySeparator(Path.GetFullPath(member.DataDirectory)) + ".etcd-snapshot";
+        var source = new EtcdSource(etcd, snapshot, EtcdTarget.Migration, Shadow is null ? null : copy.Auth)
+        {
+            Epochs = copy.Replication.Epochs,
+        };
+        source.Interrupted += reason => log(RestartReason = $"{reason}; restarting from a new snapshot");
+        source.Fenced += () =>
+        {
+            fencedAt = Stopwatch.GetTimestamp();
+            log("etcd is now read-only");
+        };
+        return source;
     }
 
     StagedDataDirectory CreateDirectory()
@@ -145,7 +173,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
                 );
             if (Link?.Link.SwitchoverFailure is { } failure)
                 throw new MigrationException(failure.Message);
-            if (plan?.Action == LinkAction.Copy && target!.View is var view)
+            if (plan?.Action == LinkAction.Copy && target!.View is { Replication.IsCopying: false } view)
                 log(
                     $"copied etcd cluster {Cluster:x} at revision {view.Revision}: {view.KeyCount} keys,"
                         + $" {view.LeaseCount} leases"
@@ -156,12 +184,14 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     /// <summary>The trigger runs only while the copy is current, so it is restarted together with the copy.</summary>
     async Task RequestSwitchoverAsync(CancellationToken canceled)
     {
+        var cloned = Link!.Sequence;
         while (true)
         {
             // The progress of a copy has a size, until the first pull replaces it.
             await UntilAsync(
                 () =>
-                    Link is { Link.Stage: LinkStage.Following, Progress: { TotalBytes: 0 } at }
+                    Link is { Link.Stage: LinkStage.Following, Progress: { TotalBytes: 0 } at } link
+                    && link.Sequence > cloned
                     && at.Revision >= at.SourceRevision,
                 canceled
             );

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft.Log;
+using Store.Raft.Membership;
 using Store.Replication.Following;
 using Store.State;
 using Store.State.Keyspaces;
@@ -38,7 +39,9 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
     public Task<StoreError> ReadIndexAsync(CancellationToken cancellationToken) => Task.FromResult(StoreError.None);
 
     public Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken) =>
-        Task.FromResult(Apply(new() { Replication = command }));
+        Task.FromResult(
+            Apply(new() { Replication = command, RetainHistory = View.Replication.Cluster?.IsShadow is true })
+        );
 
     public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken) =>
         Task.Run(
@@ -65,11 +68,23 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
             throw new MigrationException($"the migrated data could not be updated: {error}; restart the migration");
     }
 
-    StoreError Apply(Command command)
+    public void SetPeerUrls(IEnumerable<string> urls)
+    {
+        var self = View.Cluster.Members.Keys.Single();
+        var change = new MemberChange
+        {
+            Member = new() { ID = self.Value, PeerURLs = { urls } },
+        };
+        Apply(EntryKind.ConfigChange, new ConfigChange(ConfigChangeKind.Update, self, change.ToByteArray()).Encode());
+    }
+
+    StoreError Apply(Command command) => Apply(EntryKind.Normal, command.ToByteArray());
+
+    StoreError Apply(EntryKind kind, ReadOnlyMemory<byte> data)
     {
         lock (gate)
         {
-            Entry entry = new(state.AppliedTerm, state.Applied.Next, EntryKind.Normal, command.ToByteArray());
+            Entry entry = new(state.AppliedTerm, state.Applied.Next, kind, data);
             var error = state.Apply([entry], static _ => false)[0].Error;
             while (state.CompactBatch(CompactionBatchRows)) { }
             return error;

@@ -1,0 +1,209 @@
+using System.CommandLine;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using Store.Agent.Targets;
+using Store.Cli.Invocations;
+using Store.Cli.Options;
+using Store.Commands.Agent;
+using Store.Commands.Migrate;
+using Store.Protocol;
+using Store.Startup;
+using Store.Storage.Files;
+using static Store.Cli.Options.CommandOptions;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>Implements <c>store kubeadm shadow</c>.</summary>
+static class ShadowCommand
+{
+    const string StartDescription = """
+        Start a shadow of etcd on this node.
+        Run the command as root on one control plane node. It adds a static pod that follows etcd read-only, and
+        provides history, undo and the console. With --location, the pod also takes continuous backups. etcd and the
+        API server are neither changed nor restarted. To change the settings, run the command again with all of them.
+        """;
+
+    const string RemoveDescription = """
+        Remove this node's shadow.
+        The command deletes the static pod and its data. The backups and their key are kept.
+        """;
+
+    static readonly Option<string> Image = Value(
+            "--image",
+            "IMAGE",
+            "StoreCluster's drop-in image, named REPOSITORY/etcd:TAG (required)."
+        ),
+        Location = Vocabulary.Location(
+            "Backup target outside the cluster: an existing directory, s3://BUCKET/PREFIX or azblob://CONTAINER/PREFIX."
+        ),
+        Key = Value(
+            "--encryption-key-file",
+            "FILE",
+            "File with the key that encrypts the backups. It is generated if it does not exist.",
+            "/etc/store-backup/key"
+        ),
+        DataDirectory = Value("--data-dir", "DIR", "Directory for the shadow's data.", $"/var/lib/{ShadowPod.Name}")
+            .NonEmpty(),
+        MetricsAddress = Value(
+            "--metrics-address",
+            "IP",
+            $"Address on which the shadow (port {ShadowPod.MetricsPort}) and its agent ({ShadowPod.AgentPort}) serve metrics.",
+            "127.0.0.1"
+        );
+
+    static readonly Option[] AgentOptions = [.. ObjectStoreOptions.All, .. AgentCommand.PolicyOptions];
+
+    public static Command Create()
+    {
+        var start = new Command("start", StartDescription).WithOptions([
+            Image,
+            Location,
+            Key,
+            .. AgentOptions,
+            DataDirectory,
+            MetricsAddress,
+            .. KubeadmCommand.NodeOptions,
+        ]);
+        start.SetAction(StartAsync);
+        var remove = new Command("remove", RemoveDescription).WithOptions([
+            DataDirectory,
+            Vocabulary.Yes,
+            KubeadmCommand.KubernetesDirectory,
+        ]);
+        remove.SetAction(RemoveAsync);
+        return new("shadow", "Add backups, history and undo to a kubeadm cluster that stays on etcd.")
+        {
+            start,
+            remove,
+        };
+    }
+
+    /// <exception cref="ConfigurationException">An option is invalid.</exception>
+    internal static ShadowRequest ReadRequest(ParseResult parsed) =>
+        new(
+            ServerImage.Parse(
+                parsed.GetValue(Image)
+                    ?? throw new ConfigurationException(
+                        "--image is required; it specifies StoreCluster's drop-in image"
+                    )
+            ),
+            FullPath(parsed.GetRequiredValue(DataDirectory)),
+            IPAddress.TryParse(parsed.GetValue(MetricsAddress), out var address)
+                ? address
+                : throw new ConfigurationException($"{MetricsAddress.Name} must be an IP address, such as 0.0.0.0"),
+            ReadAgent(parsed)
+        );
+
+    static async Task<int> StartAsync(ParseResult parsed)
+    {
+        var request = ReadRequest(parsed);
+        var directory = KubeadmCommand.RequireNode(parsed);
+        using var exclusive = KubeadmCommand.Lock(directory);
+        RequireNoMigration(directory);
+        using var signals = new StopSignals();
+        using var api = KubeadmCommand.OpenApiServer(parsed, directory);
+        var progress = new StepReporter(KubeadmCommand.Report, signals.Stopping);
+        ShadowSetup? setup = null;
+        try
+        {
+            setup = new(new(directory, (etcd, url) => etcd.WithClientFiles(new(new Uri(url))), new(api), progress));
+            await setup.StartAsync(request, () => CreateKey(parsed, progress));
+            return 0;
+        }
+        catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
+        {
+            var state = setup?.HasStarted is true
+                ? "etcd is unchanged, and the pod keeps trying: run this command again, or `store kubeadm shadow remove`"
+                : "Nothing was changed";
+            return CommandInvoker.Fail(parsed, KubeadmCommand.Describe(e, state));
+        }
+    }
+
+    static async Task<int> RemoveAsync(ParseResult parsed)
+    {
+        var directory = KubeadmCommand.RequireNode(parsed);
+        if (!UserInput.Confirm(parsed, "This deletes the shadow's copy of etcd and its local history. Continue?"))
+            return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
+        using var exclusive = KubeadmCommand.Lock(directory);
+        using var signals = new StopSignals();
+        try
+        {
+            await ShadowSetup.RemoveAsync(
+                new(directory),
+                FullPath(parsed.GetRequiredValue(DataDirectory)),
+                new(KubeadmCommand.Report, signals.Stopping)
+            );
+            return 0;
+        }
+        catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
+        {
+            return CommandInvoker.Fail(parsed, KubeadmCommand.Describe(e, "Run the command again"));
+        }
+    }
+
+    static void RequireNoMigration(string directory)
+    {
+        if (NodeFiles.HasPlan(directory))
+            throw new ConfigurationException(
+                "a migration is unfinished; run `store kubeadm migrate` or `store kubeadm rollback` first"
+            );
+    }
+
+    static AgentSettings? ReadAgent(ParseResult parsed)
+    {
+        if (parsed.GetValue(Location) is not { } location)
+            return AgentOptions.Append(Key).FirstOrDefault(parsed.IsSpecified) is { } orphan
+                ? throw new ConfigurationException($"{orphan.Name} requires {Location.Name}")
+                : null;
+        List<HostMount> mounts = [];
+        if (ObjectStoreOptions.Read(parsed, Location.Name, location) is LocationOptions.LocalDirectory local)
+            location = Mount(Location, new(FullPath(local.Path), IsWritable: true));
+        var key = new HostMount(FullPath(parsed.GetRequiredValue(Key)), IsFile: true);
+        mounts.Add(key);
+        string[] flags =
+        [
+            $"{Location.Name}={location}",
+            $"{Key.Name}={key.Path}",
+            .. AgentOptions.Where(parsed.IsSpecified).Select(FlagOf),
+        ];
+        AgentCommand.Check(flags);
+        return new(flags, mounts);
+
+        string FlagOf(Option option) =>
+            option is not Option<string> text || parsed.GetValue(text) is not { } value ? option.Name
+            : option.HelpName is "DIR" or "FILE"
+                ? $"{option.Name}={Mount(option, new(FullPath(value), option.HelpName == "FILE"))}"
+            : $"{option.Name}={value}";
+
+        // A missing directory is not created, because it may be on a file system that is not mounted.
+        string Mount(Option option, HostMount mount)
+        {
+            if (!(mount.IsFile ? File.Exists(mount.Path) : Directory.Exists(mount.Path)))
+                throw new ConfigurationException($"{option.Name}: {mount.Path} does not exist; create it first");
+            mounts.Add(mount);
+            return mount.Path;
+        }
+    }
+
+    static void CreateKey(ParseResult parsed, StepReporter progress)
+    {
+        var path = FullPath(parsed.GetRequiredValue(Key));
+        if (parsed.GetValue(Location) is null || File.Exists(path))
+            return;
+        Disk.CreateDirectory(Path.GetDirectoryName(path)!);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        using var file = new FileStream(path, options);
+        file.Write(Encoding.ASCII.GetBytes($"{RandomNumberGenerator.GetHexString(64, lowercase: true)}\n"));
+        file.Flush(flushToDisk: true);
+        Disk.SyncDirectory(Path.GetDirectoryName(path)!);
+        progress.Step("key", $"generated {path}; keep a copy outside the cluster, because a restore needs it");
+    }
+
+    static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+}

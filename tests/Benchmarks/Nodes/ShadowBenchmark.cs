@@ -1,0 +1,70 @@
+using System.Text;
+using static Benchmarks.WorkloadBenchmark;
+
+namespace Benchmarks;
+
+/// <summary>Measures what a shadow costs etcd under the load of a large Kubernetes cluster, and how far it lags.</summary>
+static class ShadowBenchmark
+{
+    public static async Task<string> RunAsync(Options options, CancellationToken stop)
+    {
+        var table = new StringBuilder(
+            "\n| nodes | shadow | writes/s | write p99 ms | cores of etcd | of its leader | of the source | of the other"
+                + " follower | of the generator | lag p50 ms | p99 ms | max ms | reported lag p99 ms |\n"
+                + $"|{string.Concat(Enumerable.Repeat("---|", 13))}\n"
+        );
+        foreach (var nodes in options.Nodes)
+        foreach (var hasShadow in (bool[])[true, false])
+        {
+            var row = await MeasureAsync(options, nodes, hasShadow, stop);
+            Log(row);
+            table.AppendLine(row);
+        }
+        return table.ToString();
+    }
+
+    static async Task<string> MeasureAsync(Options options, int nodes, bool hasShadow, CancellationToken stop)
+    {
+        string[] flags = [NodesBenchmark.Quota, NodesBenchmark.EtcdMemoryLock(options, nodes)];
+        await using var etcd = new Target(Contender.Etcd, NodeLoad.Members, options, flags);
+        await etcd.StartAsync(stop);
+        // The shadow follows a follower, so that the other follower shows the CPU time without it in the same run.
+        MemberProcess[] members = [.. etcd.Cluster.Members.OrderBy(member => member != etcd.Leader)];
+        await using var shadow = hasShadow ? CreateShadow(options, etcd.Cluster, members[1]) : null;
+        var probe = new LagProbe(etcd.Leader, shadow?[0]);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var run = new NodesRun(options, etcd, nodes, end) { Observer = probe.RunAsync };
+        await run.FillAsync();
+        await (shadow is null ? Task.CompletedTask : StartAsync(shadow[0], stop));
+        await using var agent = shadow is null ? null : new BackupAgents(shadow);
+        await (agent?.WaitForVerificationAsync(stop) ?? Task.CompletedTask);
+        var result = await run.RunAsync();
+        agent?.RequireRunning();
+        var cores = members.Select(member => $"{result.Usage.CpuOf(member) / result.Elapsed:N3}");
+        var lags = new[] { probe.Lag.At(0.5), probe.Lag.At(0.99), probe.Lag.At(1), probe.Reported.At(0.99) };
+        return $"| {nodes:N0} | {(hasShadow ? "yes" : "no")}{(result.HasKeptUp ? "" : ", overloaded")}"
+            + $" | {result.Load.Writes.Count / result.Elapsed.TotalSeconds:N0}"
+            + $" | {result.Load.Writes.At(0.99).TotalMilliseconds:N0} | {result.Usage.Cpu / result.Elapsed:N3}"
+            + $" | {string.Join(" | ", cores)} | {result.GeneratorCores:N3}"
+            + $" | {string.Join(" | ", lags.Select(lag => hasShadow ? $"{lag.TotalMilliseconds:N0}" : ""))} |";
+    }
+
+    static LoopbackCluster CreateShadow(Options options, LoopbackCluster etcd, MemberProcess source)
+    {
+        string[] tls = etcd.Certificates?.ClientFiles is var (ca, certificate, key)
+            ? [$"--shadow-cacert={ca}", $"--shadow-cert={certificate}", $"--shadow-key={key}"]
+            : [];
+        string[] flags = [NodesBenchmark.Quota, $"--shadow-of={source.ClientUrl}", .. tls];
+        return LoopbackCluster.Create(Product.Store, 1, options.DirectoryPath, flags);
+    }
+
+    static async Task StartAsync(MemberProcess shadow, CancellationToken stop)
+    {
+        shadow.Start();
+        await shadow.WaitUntilListeningAsync(stop);
+        await Wait.UntilAsync(
+            async () => await LagProbe.LinkAsync(shadow, stop) is { Link.Verification: not null },
+            TimeSpan.FromMinutes(10)
+        );
+    }
+}
