@@ -137,11 +137,12 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         output.WriteLine(
             $"restored {restored} of the writes at {string.Join(' ', times.Select(time => time - second))} ms"
         );
-        // A write can precede the time at which its response arrived, and the shadow records it a little later.
+        // Recovery points are two seconds apart, and the shadow lags. A write can precede the time of its response.
+        var (earliest, latest) = (second - 2_500, second + 100);
         Assert.InRange(
             int.Parse(restored, CultureInfo.InvariantCulture),
-            times.Count(time => time < second - 1000),
-            times.Count(time => time < second + 100)
+            times.Count(time => time < earliest),
+            times.Count(time => time < latest)
         );
         Assert.Equal("1234", await host.RunAsync(Pin));
         Assert.Equal("3.5.30", (string?)(await MigratingCluster.StatusAsync(host))["version"]);
