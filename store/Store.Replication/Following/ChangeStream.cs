@@ -100,7 +100,8 @@ sealed class ChangeStream(
         {
             if (!await CatchUpAsync())
                 return false;
-            if ((FindObstacle() ?? await CompareAsync(verified)) is { } problem)
+            var obstacle = FindObstacle() ?? await source.FindObstacleAsync(canceled);
+            if ((obstacle ?? await CompareAsync(verified)) is { } problem)
                 return await FailAsync(link, problem);
             verified = (request.AfterRevision, target.View.Revision.Value);
             if (!await CatchUpAsync(untilSteady: true))

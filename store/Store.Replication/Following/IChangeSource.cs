@@ -23,6 +23,9 @@ public interface IChangeSource : IDisposable
 
     Task<ContentDigest> DigestAsync(DigestRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Returns why the source must not be fenced, or <c>null</c> if a switchover can begin.</summary>
+    Task<Problem?> FindObstacleAsync(CancellationToken cancellationToken) => Task.FromResult<Problem?>(null);
+
     /// <summary>
     /// Stops the source durably. Returns <c>false</c> if it has rejected the request, which must then be canceled.
     /// </summary>

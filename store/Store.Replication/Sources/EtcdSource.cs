@@ -65,6 +65,9 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
     /// <summary>The epochs of a shadow whose copy a migration continues. They replace the one that is derived.</summary>
     public IReadOnlyList<Epoch> Epochs { get; init; } = [];
 
+    /// <summary>The pod in which the target runs, if any.</summary>
+    public PodIdentity? Pod { get; init; }
+
     bool IsWhole => target != EtcdTarget.Tenant;
 
     public async Task<SourceInfo> DescribeAsync(DescribeRequest request, CancellationToken cancellationToken)
@@ -168,6 +171,15 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
                 .Members.SelectMany(member => member.ClientURLs)
                 .Order(StringComparer.Ordinal),
         ];
+
+    public async Task<Problem?> FindObstacleAsync(CancellationToken cancellationToken) =>
+        Pod is not null && await Pod.IsStoredInAsync(etcd, cancellationToken)
+            ? Problems.Of(
+                ProblemReason.Failed,
+                "etcd backs the Kubernetes cluster that runs this shadow, which the switchover would make read-only;"
+                    + " run 'store kubeadm migrate' or 'store migrate' on the etcd nodes instead"
+            )
+            : null;
 
     /// <summary>
     /// A running cluster fails to fence etcd if another CORRUPT alarm is active, so that two cannot both take over.

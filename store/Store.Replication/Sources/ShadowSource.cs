@@ -32,6 +32,7 @@ public sealed class ShadowSource(ShadowOptions options, string directory, TimePr
             return new EtcdSource(new([new MemberClient(member)]), snapshot, EtcdTarget.Shadow, users)
             {
                 Throttle = throttle,
+                Pod = PodIdentity.Current,
             };
         });
     }

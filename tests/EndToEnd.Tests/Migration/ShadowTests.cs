@@ -250,6 +250,23 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    public async Task A_shadow_does_not_replace_the_etcd_that_stores_its_own_pod()
+    {
+        await using var shadow = await CreateAsync();
+        shadow.Member.Environment["POD_NAMESPACE"] = "shop";
+        shadow.Member.Environment["POD_NAME"] = "shadow-1-0";
+        shadow.Member.Environment["POD_UID"] = "uid-1";
+        await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod with uid-1");
+        await shadow.StartAsync();
+
+        Assert.Contains("backs the Kubernetes cluster", (await shadow.RunAsync("standby promote")).Error);
+
+        await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod of another cluster");
+        await shadow.UntilAsync(status => status.Cluster.Link.Intent == LinkIntent.Follow);
+        (await shadow.RunAsync("standby promote")).Succeeded();
+    }
+
+    [Fact]
     public async Task A_cluster_with_its_own_data_does_not_become_a_shadow()
     {
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

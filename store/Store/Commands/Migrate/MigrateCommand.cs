@@ -100,7 +100,7 @@ static class MigrateCommand
         });
         if (parsed.GetValue(PromoteFile) is { } file)
         {
-            await new UnattendedMigration(Open, member, file, GetPodIdentity(), Report).RunAsync(
+            await new UnattendedMigration(Open, member, file, PodIdentity.Current, Report).RunAsync(
                 parsed.GetUrl(StatusUrl)!,
                 signals.Stopping
             );
@@ -164,16 +164,5 @@ static class MigrateCommand
             Password = null,
             PasswordFile = password,
         };
-    }
-
-    /// <summary>Returns the identity of the current pod, or <c>null</c> when not running in a pod.</summary>
-    static PodIdentity? GetPodIdentity()
-    {
-        static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name);
-        return
-            (GetVariable("POD_NAMESPACE"), GetVariable("POD_NAME"), GetVariable("POD_UID"))
-                is ({ } podNamespace, { } name, { Length: > 0 } uid)
-            ? new(podNamespace, name, uid)
-            : null;
     }
 }

@@ -2,13 +2,11 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Store.Agent.Startup;
 using Store.Client;
 using Store.Config;
-using Store.Protocol.Etcdserverpb;
 using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.Storage.Restore;
@@ -103,42 +101,13 @@ sealed class UnattendedMigration(
     /// </summary>
     static async Task RejectCircularDependencyAsync(EtcdClient etcd, PodIdentity pod, CancellationToken stopping)
     {
-        if (await StoresPodAsync(etcd, pod, stopping))
+        if (await pod.IsStoredInAsync(etcd, stopping))
             throw new MigrationException(
                 "the source etcd backs the Kubernetes cluster that runs this pod, so the switchover would make that"
                     + " cluster read-only; run `store kubeadm migrate` or `store migrate` on the etcd nodes"
                     + " instead",
                 SourceFailure.CircularDependency
             );
-    }
-
-    /// <summary>Searches all keys, because the API server's prefix is not known.</summary>
-    static async Task<bool> StoresPodAsync(EtcdClient etcd, PodIdentity pod, CancellationToken stopping)
-    {
-        const int PageKeys = 10_000;
-        var suffix = ByteString.CopyFromUtf8($"/pods/{pod.Namespace}/{pod.Name}");
-        var uid = ByteString.CopyFromUtf8(pod.Uid);
-        var range = new RangeRequest
-        {
-            Key = EtcdClient.Zero,
-            RangeEnd = EtcdClient.Zero,
-            KeysOnly = true,
-            Limit = PageKeys,
-        };
-        while (true)
-        {
-            var page = await etcd.RangeAsync(range, stopping);
-            foreach (var key in page.Kvs.Select(pair => pair.Key).Where(key => key.Span.EndsWith(suffix.Span)))
-                if (
-                    (await etcd.RangeAsync(new() { Key = key }, stopping)).Kvs.Any(pair =>
-                        pair.Value.Span.IndexOf(uid.Span) >= 0
-                    )
-                )
-                    return true;
-            if (!page.More)
-                return false;
-            range.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
-        }
     }
 
     async Task UntilRequestedAsync(CancellationToken cancellation)
@@ -219,9 +188,6 @@ sealed class UnattendedMigration(
         return http.Response.WriteAsync(JsonSerializer.Serialize(report, MigrationJson.Default.MigrationStatus));
     }
 }
-
-/// <summary>Identifies a Kubernetes pod.</summary>
-sealed record PodIdentity(string Namespace, string Name, string Uid);
 
 /// <summary>The response body of <c>/status</c>.</summary>
 sealed record MigrationStatus
