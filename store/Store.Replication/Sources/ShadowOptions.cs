@@ -12,4 +12,17 @@ public sealed record ShadowOptions(
     MemberOptions Credentials,
     long BytesPerSecond,
     TimeSpan VerificationInterval
-);
+)
+{
+    /// <summary>The directory whose files replace <see cref="Credentials"/>, if any.</summary>
+    public string? CredentialsDirectory { get; init; }
+
+    /// <summary>Returns the settings for one connection. The directory may have gained or lost files.</summary>
+    internal MemberOptions MemberAt(string url) =>
+        CredentialsDirectory is { } directory
+            ? SourceDirectory.EtcdAt(url, directory)
+            : Credentials with
+            {
+                Endpoint = new Uri(url),
+            };
+}

@@ -24,7 +24,7 @@ public sealed class ShadowSource(ShadowOptions options, string directory, TimePr
     /// <exception cref="ReplicationException">No member can be used.</exception>
     public async Task<IChangeSource> OpenAsync(Link link, AuthView users, CancellationToken canceled)
     {
-        var member = MemberAt(await ChooseAsync(link, canceled));
+        var member = options.MemberAt(await ChooseAsync(link, canceled));
         return SourceFactory.Opening(() =>
         {
             PrivateFile.CreateDirectory(directory);
@@ -80,7 +80,7 @@ public sealed class ShadowSource(ShadowOptions options, string directory, TimePr
     {
         try
         {
-            var member = MemberAt(url) with { CommandTimeout = ProbeTimeout };
+            var member = options.MemberAt(url) with { CommandTimeout = ProbeTimeout };
             using var etcd = new EtcdClient([SourceFactory.Opening(() => new MemberClient(member))]);
             return new Contact(url, (await etcd.HeaderAsync(canceled)).ClusterId, Failure: null);
         }
@@ -89,8 +89,6 @@ public sealed class ShadowSource(ShadowOptions options, string directory, TimePr
             return new Contact(url, Cluster: 0, failure);
         }
     }
-
-    MemberOptions MemberAt(string url) => options.Credentials with { Endpoint = new Uri(url) };
 
     sealed record Contact(string Url, ulong Cluster, ReplicationException? Failure);
 }

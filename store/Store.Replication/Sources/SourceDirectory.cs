@@ -52,6 +52,14 @@ public sealed class SourceDirectory : IDisposable
         string? Find(string name) => Path.Combine(credentials, name) is var path && File.Exists(path) ? path : null;
     }
 
+    /// <summary>Returns the settings of <see cref="MemberAt"/>, with etcd-root-password if it exists.</summary>
+    internal static MemberOptions EtcdAt(string url, string credentials)
+    {
+        var member = MemberAt(url, credentials);
+        var password = Path.Combine(credentials, "etcd-root-password");
+        return File.Exists(password) ? member with { User = "root", PasswordFile = password } : member;
+    }
+
     public void Dispose()
     {
         if (Directory.Exists(root))

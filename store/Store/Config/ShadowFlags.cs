@@ -9,6 +9,9 @@ namespace Store.Config;
 static class ShadowFlags
 {
     const string Source = "shadow-of";
+    const string Credentials = "shadow-credentials-dir";
+
+    static readonly string[] FileFlags = ["shadow-cacert", "shadow-cert", "shadow-key", "shadow-password-file"];
 
     public static readonly IReadOnlyList<Flag> All =
     [
@@ -22,6 +25,12 @@ static class ShadowFlags
         Text("shadow-key", "", "Private key of --shadow-cert. (StoreCluster only)"),
         Text("shadow-user", "root", "User of --shadow-password-file, which needs the root role. (StoreCluster only)"),
         Text("shadow-password-file", "", "File with the password for etcd. (StoreCluster only)"),
+        Text(
+            Credentials,
+            "",
+            "Directory that contains any of ca.crt, tls.crt, tls.key and etcd-root-password. Replaces the individual"
+                + " credential flags. (StoreCluster only)"
+        ),
         Size(
             "shadow-rate-limit",
             "64MiB",
@@ -51,7 +60,21 @@ static class ShadowFlags
             ReadCredentials(flags, new Uri(urls[0])),
             flags["shadow-rate-limit"].Size,
             flags["shadow-verification-interval"].AtLeast(TimeSpan.FromSeconds(1))
-        );
+        )
+        {
+            CredentialsDirectory = ReadCredentialsDirectory(flags),
+        };
+    }
+
+    static string? ReadCredentialsDirectory(FlagValues flags)
+    {
+        if (flags[Credentials].Text is not { Length: > 0 } path)
+            return null;
+        if (FileFlags.FirstOrDefault(name => flags[name].IsSet) is { } other)
+            throw new ConfigurationException($"--{Credentials} and --{other} are mutually exclusive");
+        return Directory.Exists(path)
+            ? Path.GetFullPath(path)
+            : throw new ConfigurationException($"--{Credentials}: {path} is not a directory");
     }
 
     static MemberOptions ReadCredentials(FlagValues flags, Uri url)

@@ -219,6 +219,25 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    public async Task A_password_that_is_added_to_the_credentials_directory_is_used_without_a_restart()
+    {
+        await using var shadow = await CreateAsync();
+        var directory = Directory.CreateDirectory(Path.Combine(shadow.Etcd.DirectoryPath, "credentials")).FullName;
+        await new Administrator(shadow.Etcd[0]).SetUpAsync();
+        shadow.Member.Start($"--shadow-credentials-dir={directory}");
+        await shadow.Member.WaitUntilListeningAsync(Token);
+        await shadow.UntilProblemAsync(ProblemReason.AccessDenied);
+
+        await File.WriteAllTextAsync(Path.Combine(directory, "etcd-root-password"), "r", Token);
+
+        await Wait.ForAsync(
+            () => new Administrator(shadow.Member).AuthenticateAsync("alice", "a"),
+            _ => true,
+            isTransient: failure => failure is RpcException
+        );
+    }
+
+    [Fact]
     public async Task A_switchover_keeps_the_history_and_the_flag_does_not_undo_it()
     {
         await using var shadow = await CreateAsync();
