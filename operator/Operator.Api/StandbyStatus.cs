@@ -30,7 +30,7 @@ public sealed record StandbyStatus
     [Doc("The revision through which a standby's keys are known to equal the primary's.")]
     public long? VerifiedRevision { get; init; }
 
-    [Doc("Whether a failover to this cluster would work. Absent on the primary.")]
+    [Doc("Whether a failover to this cluster would work. Absent on the primary and on a shadow.")]
     public bool? Promotable { get; init; }
 
     [Doc("Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.")]
@@ -59,6 +59,9 @@ public sealed record StandbyStatus
 
     [Doc("The last revision that a diverged cluster has in common with the new primary. Later writes were lost.")]
     public long? DivergedAfter { get; init; }
+
+    [Doc("Present while the cluster is a shadow, which is a standby of etcd.")]
+    public ShadowStatus? Shadow { get; init; }
 
     [Doc("The latest failover in the history of the data.")]
     public FailoverStatus? LastFailover { get; init; }

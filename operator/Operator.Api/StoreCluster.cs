@@ -54,7 +54,21 @@ namespace Operator.Api;
     "Lag",
     "integer",
     ".status.replication.lagSeconds",
-    Description = "Replication lag of a standby in seconds",
+    Description = "Replication lag of a standby or shadow in seconds",
+    Priority = 1
+)]
+[PrinterColumn(
+    "Verified",
+    "integer",
+    ".status.replication.verifiedRevision",
+    Description = "Revision through which a standby or shadow is known to equal its source",
+    Priority = 1
+)]
+[PrinterColumn(
+    "Timeline",
+    "integer",
+    ".status.replication.shadow.timeline",
+    Description = "Timeline of a shadow, which increases when etcd is restored",
     Priority = 1
 )]
 [PrinterColumn("Message", "string", ".status.conditions[0].message", Description = "Details", Priority = 1)]

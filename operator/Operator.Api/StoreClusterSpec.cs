@@ -23,6 +23,15 @@ namespace Operator.Api;
     $"server.quota must not exceed half of storage.size (default {StorageSpec.DefaultSize}), because a member needs"
         + $" room for a second copy to catch up; lower the quota or raise the size"
 )]
+[Cel(
+    "!has(self.shadow) || !(has(self.tenants) || (has(self.replication) && has(self.replication.sites)))",
+    "a shadow cannot have tenants or replication.sites; add them after the switchover, when you remove spec.shadow"
+)]
+[Cel(
+    "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore) || has(self.bootstrap.etcd)"
+        + " || (has(self.bootstrap.existingBackups) && self.bootstrap.existingBackups == 'Restore'))",
+    "a shadow gets its data from etcd; remove spec.shadow, or the source in spec.bootstrap"
+)]
 public sealed record StoreClusterSpec
 {
     [Doc(
@@ -109,6 +118,12 @@ public sealed record StoreClusterSpec
             + " (replica in CloudNativePG)."
     )]
     public ReplicationSpec? Replication { get; init; }
+
+    [Doc(
+        "Makes a new cluster a read-only shadow of etcd, which adds backups, history and undo to it. If etcd has"
+            + " authentication enabled, also set spec.auth. The field can be removed only after the switchover."
+    )]
+    public ShadowSpec? Shadow { get; init; }
 
     [Doc(
         "The node labels over which members are spread. Zones (topology.kubernetes.io/zone) and nodes"

@@ -11,8 +11,8 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded,"
-            + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Fenced,"
-            + " Invalid or Deleting. Automation should read conditions."
+            + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Shadow,"
+            + " Fenced, Invalid or Deleting. Automation should read conditions."
     )]
     public string? Phase { get; init; }
 

@@ -36,6 +36,7 @@ public static class Planner
         new BootstrapFeature(),
         new MigrationFeature(),
         new ReplicationFeature(),
+        new ShadowFeature(),
     ];
 
     public static Diagnosis Diagnose(ClusterView view)

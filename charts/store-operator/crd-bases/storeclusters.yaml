@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0330e2e1ae57dea0"
+    storecluster.io/schema-hash: "6e335c7c5f80d6f5"
 spec:
   group: storecluster.io
   names:
@@ -71,7 +71,17 @@ spec:
         - name: Lag
           type: integer
           jsonPath: ".status.replication.lagSeconds"
-          description: Replication lag of a standby in seconds
+          description: Replication lag of a standby or shadow in seconds
+          priority: 1
+        - name: Verified
+          type: integer
+          jsonPath: ".status.replication.verifiedRevision"
+          description: Revision through which a standby or shadow is known to equal its source
+          priority: 1
+        - name: Timeline
+          type: integer
+          jsonPath: ".status.replication.shadow.timeline"
+          description: Timeline of a shadow, which increases when etcd is restored
           priority: 1
         - name: Message
           type: string
@@ -928,6 +938,8 @@ spec:
                             message: the operator manages this flag; use spec.tls.peer instead
                           - rule: "!self.matches('^--(quota-backend-bytes(=|$))')"
                             message: the operator manages this flag; use spec.server.quota instead
+                          - rule: "!self.matches('^--(shadow-)')"
+                            message: the operator manages this flag; use spec.shadow instead
                           - rule: "!self.matches('^--(snapshot-catchup-entries(=|$))')"
                             message: the operator manages this flag; use spec.server.snapshotCatchUpEntries instead
                         maxLength: 4096
@@ -1952,6 +1964,82 @@ spec:
                     - rule: "has(self.sites) || !(has(self.promotion) || has(self.rejoin))"
                       message: promotion and rejoin require sites
                   description: Makes the cluster a standby of a cluster at another site, and controls switchover, failover and failback (replica in CloudNativePG).
+                shadow:
+                  type: object
+                  properties:
+                    endpoints:
+                      type: array
+                      items:
+                        type: string
+                        pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
+                            message: "must have a valid format, such as https://etcd-0.etcd.shop.svc:2379"
+                        maxLength: 300
+                      description: "Client URLs of the etcd members, such as https://etcd-0.etcd.shop.svc:2379. The shadow also learns the URLs of new members. A change restarts the shadow's members."
+                      x-kubernetes-list-type: set
+                      x-kubernetes-validations:
+                        - rule: "size(self) > 0"
+                          message: must list at least one etcd client URL
+                      maxItems: 64
+                    credentialsSecretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          description: "Name of an object in the same namespace. Example: payments."
+                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                              message: must have a valid format, such as payments
+                          maxLength: 253
+                      required:
+                        - name
+                      description: "The Secret in the same namespace that contains the etcd credentials: ca.crt, tls.crt and tls.key if etcd uses TLS, and etcd-root-password if authentication is enabled. Changes to the Secret take effect without a restart."
+                    rateLimit:
+                      anyOf:
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
+                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                      maxLength: 32
+                      x-kubernetes-int-or-string: true
+                      description: "Bytes per second at which the shadow copies and verifies etcd, such as 16Mi. Default: 64Mi."
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Mi and 1Pi, such as 16Mi
+                    verificationIntervalSeconds:
+                      type: integer
+                      format: int32
+                      description: "Pause between two comparisons of all keys with etcd's. Default: 300."
+                      minimum: 1
+                      maximum: 604800
+                    switchOver:
+                      type: boolean
+                      description: Makes etcd read-only, replicates its last writes, and starts serving in its place. The cluster keeps its history and backups. Setting it to false cancels a switchover that has not completed, but does not undo one that has.
+                    rejoin:
+                      type: object
+                      properties:
+                        timeline:
+                          type: integer
+                          format: int32
+                          description: The timeline of the data to discard, from status.replication.shadow.timeline, such as 1.
+                          minimum: 1
+                          maximum: 1000000
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The revision of the data to discard, from status.replication.revision, such as 120000.
+                          minimum: 1
+                          maximum: 9000000000000000000
+                      required:
+                        - timeline
+                        - revision
+                      description: Replaces all data with a new copy of etcd, if status.replication.problem is Diverged or HashMismatch. Save a snapshot of the shadow first.
+                  required:
+                    - endpoints
+                  description: Makes a new cluster a read-only shadow of etcd, which adds backups, history and undo to it. If etcd has authentication enabled, also set spec.auth. The field can be removed only after the switchover.
                 spread:
                   type: array
                   items:
@@ -5264,6 +5352,10 @@ spec:
                   message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add spec.auth, or set services.allowUnauthenticated to true"
                 - rule: "!has(self.server) || !has(self.server.quota) || 2.0 * quantity(string(self.server.quota)).asApproximateFloat() <= quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size) : '8Gi').asApproximateFloat()"
                   message: server.quota must not exceed half of storage.size (default 8Gi), because a member needs room for a second copy to catch up; lower the quota or raise the size
+                - rule: "!has(self.shadow) || !(has(self.tenants) || (has(self.replication) && has(self.replication.sites)))"
+                  message: a shadow cannot have tenants or replication.sites; add them after the switchover, when you remove spec.shadow
+                - rule: "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore) || has(self.bootstrap.etcd) || (has(self.bootstrap.existingBackups) && self.bootstrap.existingBackups == 'Restore'))"
+                  message: a shadow gets its data from etcd; remove spec.shadow, or the source in spec.bootstrap
               description: The desired state of the cluster. The operator never modifies it.
               default:
                 replicas: 3
@@ -5280,7 +5372,7 @@ spec:
                   description: The generation of the spec that this status describes.
                 phase:
                   type: string
-                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Fenced, Invalid or Deleting. Automation should read conditions."
+                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Shadow, Fenced, Invalid or Deleting. Automation should read conditions."
                 operator:
                   type: string
                   description: The operator installation that manages this cluster, identified by the namespace and name of its Lease, such as store-system/store-operator. If there are several installations, each namespace is managed by only one of them.
@@ -5637,7 +5729,7 @@ spec:
                       description: The revision through which a standby's keys are known to equal the primary's.
                     promotable:
                       type: boolean
-                      description: Whether a failover to this cluster would work. Absent on the primary.
+                      description: Whether a failover to this cluster would work. Absent on the primary and on a shadow.
                     detachable:
                       type: boolean
                       description: Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.
@@ -5670,6 +5762,25 @@ spec:
                       type: integer
                       format: int64
                       description: The last revision that a diverged cluster has in common with the new primary. Later writes were lost.
+                    shadow:
+                      type: object
+                      properties:
+                        timeline:
+                          type: integer
+                          format: int32
+                          description: Starts at 1, and increases when etcd was restored or the shadow rejoins. Each has its own backup set.
+                        gaps:
+                          type: integer
+                          format: int32
+                          description: Number of times that etcd compacted revisions before the shadow had them, so that it was copied again.
+                        lastCopyTime:
+                          type: string
+                          format: date-time
+                          description: Time of the latest copy of etcd, which ended a gap or started the timeline.
+                      required:
+                        - timeline
+                        - gaps
+                      description: Present while the cluster is a shadow, which is a standby of etcd.
                     lastFailover:
                       type: object
                       properties:

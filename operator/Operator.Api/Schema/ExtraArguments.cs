@@ -38,6 +38,7 @@ static class ExtraArguments
         ["proxy"] = null,
         ["quota-backend-bytes"] = "spec.server.quota",
         ["require-auth"] = "spec.auth",
+        ["shadow-"] = "spec.shadow",
         ["snapshot-catchup-entries"] = "spec.server.snapshotCatchUpEntries",
         ["trusted-ca-file"] = "spec.tls.client",
         ["unsafe-"] = null,

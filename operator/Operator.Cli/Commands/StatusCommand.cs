@@ -58,11 +58,8 @@ static class StatusCommand
             Terminal.Print($"Endpoints: {string.Join(' ', endpoints)}");
         if (status.ClientSecretName is { } secret)
             Terminal.Print($"Client certificate: Secret {secret}");
-        if (status.Replication is { Epoch: { } epoch } replication)
-            Terminal.Print(
-                $"Replication: {replication.Role} in epoch {epoch}"
-                    + (replication.LagSeconds is { } lag ? $", {lag} s behind at revision {replication.Revision}" : "")
-            );
+        if (status.Replication is { Epoch: not null } replication)
+            Terminal.Print($"Replication: {Describe(replication)}");
         if (status.Tenants is { } tenants && status.Replication is null or { Role: StandbyStatus.Primary })
             Terminal.Print(
                 $"Tenants: {tenants.Count}, with quotas of {tenants.CommittedBytes >> 20} MiB in total; the cluster's"
@@ -81,6 +78,15 @@ static class StatusCommand
             )
         );
     }
+
+    static string Describe(StandbyStatus status) =>
+        (
+            status.Shadow is { } shadow
+                ? $"Shadow of etcd in timeline {shadow.Timeline} (gaps: {shadow.Gaps})"
+                : $"{status.Role} in epoch {status.Epoch}"
+        )
+        + (status.LagSeconds is { } lag ? $", {lag} s behind at revision {status.Revision}" : "")
+        + (status.VerifiedRevision is { } verified ? $", verified through revision {verified}" : "");
 
     static string Role(StoreClusterStatus status, MemberStatus member) =>
         member.Name == status.Leader ? "Leader" : member.Role ?? "Voter";

@@ -74,6 +74,8 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             && promoted.Epoch > cluster.Status?.Replication?.Epoch
         )
             RecordPromotion(cluster, promoted);
+        if (cluster.Status?.Replication?.Shadow is not null && status.Replication is null)
+            events.Record(cluster, ReplicationReasons.Promoted, "the shadow has replaced etcd");
     }
 
     void RecordPromotion(StoreCluster cluster, StandbyStatus status)

@@ -6,6 +6,8 @@ using Operator.Controller.LeaderElection;
 using Operator.Controller.Members;
 using Operator.Controller.Observers;
 using Operator.Core;
+using Operator.Core.Auth;
+using Operator.Core.Backup;
 using Operator.Core.Model;
 using Operator.Core.Tls;
 
@@ -50,7 +52,9 @@ sealed class FullBackupRequester(
             return new SecretsUnreadableError("the cluster's certificate Secrets", readError);
         if (members.AgentEndpointOf(view, member) is not { } address)
             return null;
-        var login = (await authentication.ReadSecretsAsync(view, cancellation))?.Agents;
+        var secrets = await authentication.ReadSecretsAsync(view, cancellation);
+        var isRoot = pods.Any(pod => pod.Name() == member.Pod && AgentContainer.UsesSetupPassword(pod));
+        var login = isRoot ? secrets?.Operator : secrets?.Agents;
         if (login?.ReadError is { } rejected)
             return new SecretsUnreadableError("the Secret with the backup agent's password", rejected);
         return await agents.RequestFullBackupAsync(
@@ -58,7 +62,7 @@ sealed class FullBackupRequester(
             member,
             status.PreviousFullBackup ?? "",
             verify: status.Id,
-            login?.Password,
+            isRoot ? OwnedSecret.Text(login?.Secret, SystemUser.SetupKey) : login?.Password,
             cancellation
         );
     }

@@ -6,7 +6,7 @@ using Operator.Core.Replication;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Sends the requests of spec.replication to the store.</summary>
+/// <summary>Sends the requests of spec.replication and spec.shadow to the store.</summary>
 sealed class ReplicationExecutor(ReplicationObserver observer)
 {
     const string WholeCluster = "";

@@ -85,11 +85,20 @@ sealed class ReplicationClient(MemberSession member)
             Revision = Math.Max(0, status.Header.Revision),
             Promotions = [.. status.Epochs.Where(epoch => epoch.Number > 0).Select(Read)],
             Link = status.Cluster is { } link ? Read(link) : null,
+            Shadow = status.Cluster?.Link is { Source.IsEtcd: true, Site: "" } ? ReadShadow(status.Epochs) : null,
             Tenants = [.. status.Tenants.Select(Read)],
             Epoch = checked((long)(status.Latest?.Number ?? 0)),
             PrimarySite = status.Latest is { } latest ? BoundedText.Truncate(latest.Site) : null,
             Obstacle = Read(status.Readiness?.Obstacles.FirstOrDefault()),
             DivergedAfter = status.DivergedAfter > 0 ? status.DivergedAfter : null,
+        };
+
+    static ShadowStatus ReadShadow(IList<Epoch> epochs) =>
+        new()
+        {
+            Timeline = 1 + epochs.Count(epoch => epoch.Cause == EpochCause.NewTimeline),
+            Gaps = epochs.Count(epoch => epoch.Cause == EpochCause.Gap),
+            LastCopyTime = Time(epochs.LastOrDefault()?.PromotedTimeMs ?? 0),
         };
 
     static Promotion Read(Epoch epoch) =>

@@ -169,7 +169,7 @@ static class AuthRules
 
     public static string LockedOutMessage(ClusterView view, AuthObservation auth)
     {
-        var password = view.IsPrimary ? "the current root password" : "the root password of the primary";
+        var password = view.IsPrimary ? "the current root password" : $"the root password of {view.SourceName}";
         var remedy = view.Spec.Auth?.RootSecret is { } secret
             ? $"store {password} in key {secret.Key} of Secret {secret.Name}"
             : $"set spec.auth.rootSecretRef to a Secret that contains {password}";

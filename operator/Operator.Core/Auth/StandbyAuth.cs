@@ -3,7 +3,7 @@ using Operator.Core.Replication;
 
 namespace Operator.Core.Auth;
 
-/// <summary>Handles authentication on a standby or fenced cluster, whose users cannot be changed.</summary>
+/// <summary>Handles authentication on a standby, shadow or fenced cluster, whose users cannot be changed.</summary>
 /// <remarks>
 /// A standby has the primary's users, so <see cref="SystemUser.Operator"/> has the password of the other site. The
 /// operator authenticates as root instead, and restores its own users after a promotion. It does not enable
@@ -26,17 +26,21 @@ static class StandbyAuth
         {
             { Enabled: false } when view.AwaitsData => ConditionValue.False(
                 AuthReasons.EnablingAuth,
-                "waiting for the users of the primary"
+                $"waiting for the users of {view.SourceName}"
             ),
             _ when auth.Enabled != view.Spec.IsAuthRequested => ConditionValue.False(
                 AuthReasons.PrimaryAuthDiffers,
-                "authentication is replicated from the primary; set spec.auth on both clusters or on neither"
+                $"authentication is replicated from {view.SourceName}; set spec.auth if, and only if, it is"
+                    + " enabled there"
             ),
             { RootHasPassword: false } => ConditionValue.False(
                 AuthReasons.PrimaryAuthDiffers,
-                $"Secret {view.Spec.Auth!.RootSecret.Name} does not contain the root password of the primary; use the"
-                    + " same password at both sites"
+                $"Secret {view.Spec.Auth!.RootSecret.Name} does not contain the root password of"
+                    + $" {view.SourceName}; store that password in it"
             ),
-            _ => ConditionValue.True(ReplicationReasons.Standby, "users and passwords are replicated from the primary"),
+            _ => ConditionValue.True(
+                ReplicationReasons.Standby,
+                $"users and passwords are replicated from {view.SourceName}"
+            ),
         };
 }

@@ -15,7 +15,8 @@ public static class AgentContainer
 {
     const string Pod = "POD_NAME",
         Login = "backup-login",
-        LoginDirectory = "/etc/store/backup-login";
+        LoginDirectory = "/etc/store/backup-login",
+        RootUser = "--user=root";
 
     /// <summary>
     /// The volume in which backups are staged. Staging needs up to four times the size of the store, which could fill
@@ -64,7 +65,8 @@ public static class AgentContainer
         pod.AddVolumes([new V1Volume { Name = Scratch, EmptyDir = scratch }, .. mounts.Volumes()]);
         if (cluster.Spec.IsAuthRequested)
         {
-            pod.AddVolumes(BackupMounts.Secret(Login, SystemUser.Agents.SecretOf(cluster.Name()), SystemUser.Key));
+            var login = LoginOf(cluster);
+            pod.AddVolumes(BackupMounts.Secret(Login, login.Secret, login.Key));
             agent.VolumeMounts.Add(PodVolumes.ReadOnly(Login, LoginDirectory));
         }
 
@@ -88,6 +90,12 @@ public static class AgentContainer
         // If the location is a bucket with no prefix, add a trailing slash to match the format that agents report.
         return location?.Split("://") is [_, var bucket] && !bucket.Contains('/') ? $"{location}/" : location;
     }
+
+    /// <summary>Checks the pod, because its agent keeps the password until a rolling update restarts it.</summary>
+    public static bool UsesSetupPassword(V1Pod pod) =>
+        pod.Spec?.Containers?.Any(container =>
+            container.Name == ContainerNames.Agent && container.Args?.Contains(RootUser) == true
+        ) == true;
 
     /// <summary>
     /// Returns the limit for scratch space, in bytes. The default is twice the space that running backups and restore
@@ -154,7 +162,17 @@ public static class AgentContainer
 
         if (!spec.IsAuthRequested)
             yield break;
-        yield return $"--user={SystemUser.Agents.User}";
-        yield return $"--password-file={LoginDirectory}/{SystemUser.Key}";
+        var login = LoginOf(cluster);
+        yield return login.UserFlag;
+        yield return $"--password-file={LoginDirectory}/{login.Key}";
     }
+
+    /// <summary>
+    /// A shadow has only etcd's users, so its agents authenticate as root. The setup password does not change with
+    /// etcd's root password, and is not valid for etcd.
+    /// </summary>
+    static (string UserFlag, string Secret, string Key) LoginOf(StoreCluster cluster) =>
+        cluster.Spec.Shadow is null
+            ? ($"--user={SystemUser.Agents.User}", SystemUser.Agents.SecretOf(cluster.Name()), SystemUser.Key)
+            : (RootUser, SystemUser.Operator.SecretOf(cluster.Name()), SystemUser.SetupKey);
 }

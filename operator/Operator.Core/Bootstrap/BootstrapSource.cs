@@ -17,10 +17,11 @@ static partial class BootstrapSource
     /// during a migration.
     /// </summary>
     public static string? Identify(StoreClusterSpec spec) =>
-        spec.Bootstrap switch
+        spec switch
         {
-            { Restore: { } restore } => StateOf(restore),
-            { Etcd: not null } => "etcd",
+            { Bootstrap.Restore: { } restore } => StateOf(restore),
+            { Bootstrap.Etcd: not null } => "etcd",
+            { Shadow: not null } => "shadow",
             _ => null,
         };
 
@@ -85,12 +86,16 @@ static partial class BootstrapSource
     {
         // A StoreRestore clears bootstrapTime until the restored cluster has bootstrapped.
         var isBootstrapped = cluster.Status is not { BootstrappedAt: null, InPlaceRestore: null };
-        return
+        if (
             cluster.Status?.ClusterToken is null
             || Matches(cluster.Spec, cluster.Status.Bootstrap)
             || (Identify(cluster.Spec) is null && isBootstrapped)
-            ? null
-            : "spec.bootstrap differs from the source that this cluster was created from; revert the change, or create"
-                + " another StoreCluster";
+        )
+            return null;
+        return cluster.Spec.Shadow is null
+            ? "spec.bootstrap differs from the source that this cluster was created from; revert the change, or create"
+                + " another StoreCluster"
+            : "this cluster has its own data and cannot become a shadow; remove spec.shadow, and create another"
+                + " StoreCluster for the shadow";
     }
 }

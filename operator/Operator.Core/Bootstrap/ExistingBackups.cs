@@ -17,6 +17,8 @@ static class ExistingBackups
         if (
             spec.Backup is not { } backup
             || spec.Bootstrap is { Etcd: not null } or { ExistingBackups: BootstrapSpec.IgnoreBackups }
+            // A shadow starts a new backup set. With switchOver, however, the backups may be newer than etcd.
+            || spec.Shadow is { SwitchOver: false }
             // Only the first site can become the primary while it is empty. The others wait for a copy.
             || (spec.Replication?.Sites is [var first, ..] && first.Name != spec.Replication.Site)
         )

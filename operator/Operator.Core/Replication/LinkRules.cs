@@ -1,8 +1,9 @@
+using Operator.Api;
 using Operator.Core.Model;
 
 namespace Operator.Core.Replication;
 
-/// <summary>Applies the parts of spec.replication that are not flags of the members.</summary>
+/// <summary>Applies the parts of spec.replication and spec.shadow that are not flags of the members.</summary>
 static class LinkRules
 {
     /// <summary>
@@ -27,6 +28,7 @@ static class LinkRules
         view switch
         {
             { Spec.Replication.Sites: not null } => view.Observed<ReplicationObservation>()?.SecretError,
+            { Spec.Shadow: not null } => null,
             { IsPrimary: false } or { Replication.Link: { Problem: not { IsIsolated: true } } } => new(
                 ReplicationReasons.SitesRequired,
                 SitesRequiredMessage(view.IsPrimary)
@@ -45,15 +47,28 @@ static class LinkRules
             ? "another site may still be running; delete it, or restore spec.replication.sites"
             : "the cluster is not the primary; restore spec.replication.sites, and promote it before you remove them";
 
-    /// <summary>
-    /// Replaces the data of a cluster that cannot follow the primary. A request that is left in the spec cannot apply
-    /// again, because the cluster then has the revisions of the primary.
-    /// </summary>
+    /// <summary>Replaces the data of a cluster that cannot follow its source.</summary>
     public static Decision? Rejoin(Diagnosis diagnosis) =>
-        diagnosis.View is { Spec.Replication.Rejoin: { } rejoin, Replication: { Link: { } link } state }
-        && (state.HasDiverged || link.Problem?.Kind == LinkProblemKind.InsufficientDisk)
+        diagnosis.View.Replication is { Link: { } link } state
+        && ApplicableRejoin(diagnosis.View.Spec, state, link.Problem?.Kind) is { } rejoin
         && state.Revision == rejoin.Revision
         && link.RejoinsInPlace != rejoin.InPlace
             ? new RejoinSource(rejoin)
             : null;
+
+    /// <summary>
+    /// A request that is left in the spec cannot apply again, because a standby then has the revisions of the primary,
+    /// and a shadow has another timeline.
+    /// </summary>
+    static RejoinSpec? ApplicableRejoin(StoreClusterSpec spec, ReplicationState state, LinkProblemKind? problem)
+    {
+        if (state.Shadow is not { } shadow)
+            return state.HasDiverged || problem == LinkProblemKind.InsufficientDisk ? spec.Replication?.Rejoin : null;
+        return
+            problem is LinkProblemKind.Diverged or LinkProblemKind.HashMismatch
+            && spec.Shadow?.Rejoin is { } rejoin
+            && rejoin.Timeline == shadow.Timeline
+            ? new RejoinSpec { Revision = rejoin.Revision }
+            : null;
+    }
 }

@@ -3,7 +3,7 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Replication;
 
-/// <summary>Carries out spec.replication.promotion, at most once.</summary>
+/// <summary>Carries out spec.replication.promotion or spec.shadow.switchOver, at most once.</summary>
 /// <remarks>
 /// Two checks keep an old request from promoting the cluster at an unexpected time:
 /// 1. A request applies only in the epoch before the one that it names. This holds even if the status is lost.
@@ -17,7 +17,7 @@ static class PromotionRules
         var view = diagnosis.View;
         if (view.Replication is not { } state)
             return null;
-        var request = view.Spec.Replication?.Promotion;
+        var request = RequestOf(view, state);
         var record = view.Status.Promotion;
         if (record is not null && record.Epoch != request?.Epoch)
         {
@@ -27,6 +27,11 @@ static class PromotionRules
             return new RecordPromotion(Promotion: null);
         }
 
+        if (view.Spec.Shadow is { SwitchOver: false } && state.Role == StoreRole.Primary)
+            return new Decision.Decline(
+                ReplicationReasons.ReplicationBlocked,
+                "the cluster has replaced etcd and cannot follow it again; remove spec.shadow"
+            );
         if (request is null || record?.Phase == PromotionStatus.Completed)
             return null;
         var phase = record?.Mode == request.Mode ? record.Phase : null;
@@ -39,7 +44,7 @@ static class PromotionRules
             );
         var next = PhaseOf(request, state, wasStarted: record?.Phase == PromotionStatus.Started);
         if (next == phase)
-            return Promote(record!, state.Link);
+            return Promote(record!, state);
         return new RecordPromotion(
             new PromotionStatus
             {
@@ -52,20 +57,29 @@ static class PromotionRules
     }
 
     /// <summary>
+    /// A shadow's request ends with its switchover, because the cluster never follows etcd again. It does not outlast
+    /// an invalid edit either, which may have removed spec.shadow to withdraw it.
+    /// </summary>
+    static PromotionSpec? RequestOf(ClusterView view, ReplicationState state) =>
+        state.Shadow is not null && view is { Spec.Shadow.SwitchOver: true, SpecError: null }
+            ? new PromotionSpec { Epoch = state.Epoch + 1 }
+            : view.Spec.Replication?.Promotion;
+
+    /// <summary>
     /// Returns what the promotion must wait for, or <c>null</c> if it can proceed. The cluster must have data to serve,
     /// and must know the current epoch.
     /// </summary>
     static string? FindUnmetPrecondition(ClusterView view, PromotionSpec request, ReplicationState state)
     {
         if (view.AwaitsData)
-            return "the cluster has copied the primary";
+            return $"the cluster has copied {view.SourceName}";
         var isFailoverToNextEpoch = request.Mode == PromotionSpec.Failover && request.Epoch == state.Epoch + 1;
         if (
             state.Role is StoreRole.Fenced or StoreRole.Waiting
             && request.Epoch > state.Epoch
             && !isFailoverToNextEpoch
         )
-            return "this cluster follows the current primary";
+            return state.Shadow is null ? "this cluster follows the current primary" : "the shadow follows etcd again";
         return null;
     }
 
@@ -83,9 +97,12 @@ static class PromotionRules
     /// Requests the promotion or reports its progress. A failed switchover is not repeated, because each attempt pauses
     /// the primary's writes.
     /// </summary>
-    static Decision? Promote(PromotionStatus record, LinkState? link)
+    static Decision? Promote(PromotionStatus record, ReplicationState state)
     {
+        var link = state.Link;
         var allowsFailover = record.Mode == PromotionSpec.Failover;
+        if (state.Shadow is not null && ShadowCondition.Problem(state) is { } blocker)
+            return new Decision.Decline(blocker.Reason, $"the switchover is blocked: {blocker.Message}");
         if (link?.Problem is { } problem)
             return allowsFailover
                 ? new PromoteStandby(AllowsFailover: true)
@@ -96,12 +113,12 @@ static class PromotionRules
                 );
         if (link is { Goal: not LinkGoal.Follow })
             return new Decision.Decline(Reason.SwitchingOver, "the switchover is in progress");
+        var field = state.Shadow is null ? "spec.replication.promotion" : "spec.shadow.switchOver";
         return (long)(link?.Attempt ?? 0) > record.AfterAttempt
             ? new Decision.Decline(
                 ReplicationReasons.SwitchoverFailed,
                 $"the switchover was canceled: {link!.SwitchoverFailure?.Message ?? "a user canceled it"}. To try"
-                    + " again, remove spec.replication.promotion, wait until this message is gone, and add the"
-                    + " field again"
+                    + $" again, remove {field}, wait until this message is gone, and add the field again"
             )
             : new PromoteStandby(allowsFailover);
     }

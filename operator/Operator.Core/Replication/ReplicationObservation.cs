@@ -18,11 +18,14 @@ public static class ReplicationView
         /// <summary>The cluster's role and links, or <c>null</c> if no member reported them.</summary>
         public ReplicationState? Replication => view.Observed<ReplicationObservation>()?.State;
 
-        /// <summary>Whether the cluster is a site without data, or a new site whose role is not known yet.</summary>
+        /// <summary>Whether the cluster is a standby without data, or a new one whose role is not known yet.</summary>
         public bool AwaitsData =>
             view.Replication is { } state
                 ? state.Link?.Phase == LinkPhase.Copying
-                : view.Spec.Replication?.Sites is not null && !view.IsBootstrapped;
+                : view.Spec is { Replication.Sites: not null } or { Shadow: not null } && !view.IsBootstrapped;
+
+        /// <summary>What the cluster replicates from, for use in messages.</summary>
+        public string SourceName => view.Spec.Shadow is null ? "the primary" : "etcd";
 
         /// <summary>
         /// Whether the operator may change users and tenants. Without an observation, the last known role applies.

@@ -20,6 +20,8 @@ static class ReplicationReadyCondition
             return null;
         if (view.Replication is not { } state)
             return ConditionValue.Unknown(Reason.NotObserved, "cannot read the replication status from the members");
+        if (state is { Shadow: not null, Link: { } shadow })
+            return ShadowCondition.Problem(state) ?? OutOfSync(state, shadow) ?? ShadowCondition.InSync(view.Spec);
         if (state.HasDiverged)
             return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(state));
         if (state.Role == StoreRole.Fenced)
@@ -32,7 +34,7 @@ static class ReplicationReadyCondition
         if (state.Link?.Problem is { } problem)
             return ConditionValue.False(ReasonOf(problem), problem.Message);
         return state is { Role: StoreRole.Standby, Link: { } link }
-            ? Standby(state, link)
+            ? OutOfSync(state, link) ?? InSync(state)
             : ConditionValue.True(ReplicationReasons.Primary, $"the cluster is the primary in epoch {state.Epoch}");
     }
 
@@ -75,7 +77,7 @@ static class ReplicationReadyCondition
             _ => ReplicationReasons.ReplicationBlocked,
         };
 
-    static ConditionValue Standby(ReplicationState state, LinkState link) =>
+    static ConditionValue? OutOfSync(ReplicationState state, LinkState link) =>
         link switch
         {
             { Phase: LinkPhase.Copying } => ConditionValue.False(ReplicationReasons.Copying, "copying the source"),
@@ -88,11 +90,14 @@ static class ReplicationReadyCondition
                 ReplicationReasons.ReplicationLagging,
                 $"the standby is more than {MaxLagSeconds} seconds behind its source"
             ),
-            _ => ConditionValue.True(
-                ReplicationReasons.Following,
-                $"the standby is in sync; to promote it, set spec.replication.promotion.epoch to {state.Epoch + 1}"
-            ),
+            _ => null,
         };
+
+    static ConditionValue InSync(ReplicationState state) =>
+        ConditionValue.True(
+            ReplicationReasons.Following,
+            $"the standby is in sync; to promote it, set spec.replication.promotion.epoch to {state.Epoch + 1}"
+        );
 
     static string DescribeDivergence(ReplicationState state) =>
         state.Link?.RejoinsInPlace is not null

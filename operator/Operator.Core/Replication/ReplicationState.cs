@@ -1,3 +1,5 @@
+using Operator.Api;
+
 namespace Operator.Core.Replication;
 
 /// <summary>A cluster's role and links, as one of its members reported them. See replication.proto.</summary>
@@ -10,6 +12,9 @@ public sealed record ReplicationState(StoreRole Role)
 
     /// <summary>The link of the whole cluster, or <c>null</c> if it has none.</summary>
     public LinkState? Link { get; init; }
+
+    /// <summary>The history of a shadow, or <c>null</c> if the cluster does not follow etcd.</summary>
+    public ShadowStatus? Shadow { get; init; }
 
     /// <summary>The links of the tenants that are moving to this cluster.</summary>
     public IReadOnlyList<LinkState> Tenants { get; init; } = [];

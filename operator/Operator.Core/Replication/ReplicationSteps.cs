@@ -16,7 +16,7 @@ public sealed record CancelSwitchover() : ReplicationChange("canceling the switc
 public sealed record RejoinSource(RejoinSpec Request)
     : ReplicationChange($"replacing the data at revision {Request.Revision}");
 
-public sealed record RecordPromotion(PromotionStatus? Promotion) : Step.Journal("recording spec.replication.promotion")
+public sealed record RecordPromotion(PromotionStatus? Promotion) : Step.Journal("recording the promotion")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with

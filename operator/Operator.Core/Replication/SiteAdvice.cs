@@ -2,7 +2,7 @@ using Operator.Api;
 
 namespace Operator.Core.Replication;
 
-/// <summary>Describes what restoring or rebuilding a primary means for its standbys.</summary>
+/// <summary>Describes what restoring or rebuilding a cluster means for its standbys or its source.</summary>
 static class SiteAdvice
 {
     /// <summary>Returns the sentences to append to a plan, or an empty string if there are no standbys.</summary>
@@ -13,11 +13,15 @@ static class SiteAdvice
                 + " serves only after it has reached every site"
             : "";
 
-    /// <summary>Returns the sentence to append to a quorum loss, or an empty string if there are no standbys.</summary>
-    public static string AfterQuorumLoss(StoreCluster cluster) =>
-        StandbysOf(cluster) is { } sites
+    /// <summary>Returns the sentence to append to a quorum loss, or an empty string without replication.</summary>
+    public static string AfterQuorumLoss(StoreCluster cluster)
+    {
+        if (cluster is { Status.Replication.Shadow: not null, Spec.Shadow.SwitchOver: false })
+            return ". If etcd is intact, you can create a new shadow instead, and keep the backups of this one";
+        return StandbysOf(cluster) is { } sites
             ? $". The standby at site {sites} may have newer data than a survivor or a backup, so consider a failover"
             : "";
+    }
 
     /// <summary>Returns the sentence to append to a result, or an empty string if there are no standbys.</summary>
     public static string AfterRepair(StoreCluster cluster) =>

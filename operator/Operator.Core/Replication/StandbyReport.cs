@@ -61,14 +61,16 @@ public static class StandbyReport
             Stage = following is { Goal: LinkGoal.SwitchOver } ? SwitchingOver : link?.Phase.ToString(),
             Revision = link?.Phase != LinkPhase.Copying && state.Role != StoreRole.Primary ? state.Revision : null,
             VerifiedRevision = link?.VerifiedRevision,
-            Promotable = state.Role == StoreRole.Primary ? null : state.Obstacle is null,
+            Promotable = state is { Role: StoreRole.Primary } or { Shadow: not null } ? null : state.Obstacle is null,
             PrimarySite = state.PrimarySite,
             RevisionTime = following?.RevisionTime,
             LagSeconds = (long?)following?.Lag.TotalSeconds,
             CopiedBytes = copy?.CopiedBytes,
             TotalBytes = copy?.TotalBytes,
             Problem = link?.Problem?.Kind.ToString(),
-            DivergedAfter = state.DivergedAfter,
+            // A shadow knows no common revision, because etcd has no epochs.
+            DivergedAfter = state.Shadow is null ? state.DivergedAfter : null,
+            Shadow = state.Shadow,
             LastFailover = state.Promotions.LastOrDefault(promotion => promotion.IsFailover) is { } failover
                 ? new FailoverStatus
                 {

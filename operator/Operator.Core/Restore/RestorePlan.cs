@@ -57,6 +57,9 @@ static class RestorePlan
                 + $" spec.bootstrap.restore";
         if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.InPlaceRestore is null))
             return $"StoreCluster {spec.Cluster} has not bootstrapped yet";
+        if (cluster.Spec.Shadow is not null || status.Replication?.Shadow is not null)
+            return $"StoreCluster {spec.Cluster} is a shadow, so restore etcd instead, or create another cluster with"
+                + " spec.bootstrap.restore. If it has replaced etcd, remove spec.shadow first";
         if (cluster.Status.Replication?.Role is StandbyStatus.Standby or StandbyStatus.Fenced)
             return $"StoreCluster {spec.Cluster} is not the primary, and a restore would make it diverge;"
                 + " promote it first, or restore the primary";

@@ -105,7 +105,8 @@ public static class StatusReport
                 when reason.IsAnyOf(Reason.Scaling, Reason.AddingMember, Reason.RemovingMember, Reason.Replacing) =>
                 "Scaling",
             _ when diagnosis.Members.Any(member => !member.Ready) => "Degraded",
-            _ => diagnosis.View.IsPrimary ? "Running" : "Standby",
+            _ when diagnosis.View.IsPrimary => "Running",
+            _ => diagnosis.View.Spec.Shadow is null ? "Standby" : "Shadow",
         };
 
     /// <summary>

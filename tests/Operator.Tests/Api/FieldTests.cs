@@ -37,6 +37,8 @@ public sealed class FieldTests
         ["spec.replication.rejoin"] = nameof(
             StandbyTests.Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision
         ),
+        ["spec.shadow.switchOver"] = nameof(ShadowTests.A_switchover_waits_for_etcd_and_is_requested_once),
+        ["spec.shadow.rejoin"] = nameof(ShadowTests.Data_is_discarded_only_in_the_confirmed_timeline_and_revision),
         ["spec.suspend"] = nameof(SuspendTests.Suspending_a_cluster_stops_a_follower_before_the_leader),
         ["spec.bootstrap.restore.backupRef.name"] =
             "A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision",

@@ -29,6 +29,7 @@ public sealed class GoldenTests
     [InlineData("tls-cert-manager")]
     [InlineData("restore")]
     [InlineData("etcd")]
+    [InlineData("shadow")]
     public void Generated_manifests_match_the_golden_files(string directory)
     {
         var path = Repository.At("tests", "Operator.Tests", "Golden", directory);

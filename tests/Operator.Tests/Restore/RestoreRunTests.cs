@@ -20,6 +20,7 @@ public sealed class RestoreRunTests
     [InlineData("not bootstrapped yet", "not bootstrapped")]
     [InlineData("paused", "spec.paused")]
     [InlineData("standby", "is not the primary")]
+    [InlineData("shadow", "is a shadow, so restore etcd")]
     [InlineData("another restore", "waiting for StoreRestore first")]
     [InlineData("no backups", "safetyBackup: None")]
     [InlineData("no backups and no safety backup", "spec.backupRef or spec.from")]
@@ -69,6 +70,10 @@ public sealed class RestoreRunTests
             case "standby":
                 var standby = cluster.Status! with { Replication = new() { Role = StandbyStatus.Standby } };
                 context = context with { Cluster = cluster with { Status = standby } };
+                break;
+            case "shadow":
+                var shadow = cluster.Spec with { Shadow = new() { Endpoints = ["https://etcd:2379"] } };
+                context = context with { Cluster = cluster with { Spec = shadow } };
                 break;
             case "paused":
                 context = context with { Cluster = cluster with { Spec = cluster.Spec with { Paused = true } } };

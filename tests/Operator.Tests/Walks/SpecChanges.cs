@@ -22,11 +22,12 @@ sealed class SpecChanges(Random random)
     /// <summary>
     /// The fields that a random walk may change. spec.bootstrap is excluded because it is immutable after bootstrap
     /// (see RestoreTests). spec.suspend is excluded because a cluster that is created in the suspended state has no
-    /// members and cannot serve as the reference (see SuspendTests). spec.replication needs a second cluster.
+    /// members and cannot serve as the reference (see SuspendTests). spec.replication and spec.shadow need a
+    /// second cluster.
     /// </summary>
     static readonly IReadOnlyList<SpecField> MutableFields =
     [
-        .. SpecField.All.Where(field => field.Path[0] is not ("bootstrap" or "suspend" or "replication")),
+        .. SpecField.All.Where(field => field.Path[0] is not ("bootstrap" or "suspend" or "replication" or "shadow")),
     ];
 
     /// <summary>Returns the initial spec, which determines the TLS configuration.</summary>

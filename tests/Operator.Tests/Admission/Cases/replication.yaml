@@ -13,3 +13,25 @@
   rejected: 'such as https://'
 - spec: {replication: {credentialsSecretRef: {name: key}, rejoin: {revision: 7}}}
   rejected: 'require sites'
+
+# Shadows.
+- spec: {shadow: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: etcd}, rateLimit: 16Mi,
+    verificationIntervalSeconds: 60, switchOver: true, rejoin: {timeline: 1, revision: 7}},
+    bootstrap: {existingBackups: Ignore}, replication: {credentialsSecretRef: {name: key}}}
+- spec: {shadow: {endpoints: []}}
+  rejected: 'at least one etcd client URL'
+- spec: {shadow: {endpoints: ['https://a:2379'], rateLimit: 64}}
+  rejected: 'such as 16Mi'
+- spec: {shadow: {endpoints: ['https://a:2379']}, replication: {credentialsSecretRef: {name: key}, site: a,
+    sites: [{name: a, endpoints: ['https://a:2379']}, {name: b, endpoints: ['https://b:2379']}]}}
+  rejected: 'cannot have tenants or replication.sites'
+- spec: {shadow: {endpoints: ['https://a:2379']}, auth: {rootSecretRef: {name: root}}, tenants: {}}
+  rejected: 'cannot have tenants or replication.sites'
+- spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {etcd: {endpoints: ['https://a:2379']}}}
+  rejected: 'gets its data from etcd'
+- spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {restore: {backupRef: {name: nightly}}}}
+  rejected: 'gets its data from etcd'
+- spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {existingBackups: Restore}}
+  rejected: 'gets its data from etcd'
+- spec: {server: {extraArgs: ['--shadow-of=https://a:2379']}}
+  rejected: 'use spec.shadow instead'

@@ -1,0 +1,856 @@
+apiVersion: v1
+kind: Service
+metadata:
+  annotations:
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-peers
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  clusterIP: None
+  ports:
+    - name: client
+      port: 2379
+      protocol: TCP
+      targetPort: client
+    - name: peer
+      port: 2380
+      protocol: TCP
+      targetPort: peer
+    - name: metrics
+      port: 2381
+      protocol: TCP
+      targetPort: metrics
+  publishNotReadyAddresses: true
+  selector:
+    storecluster.io/cluster: orders
+---
+apiVersion: v1
+kind: Service
+metadata:
+  annotations:
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  ports:
+    - name: client
+      port: 2379
+      protocol: TCP
+      targetPort: client
+  selector:
+    storecluster.io/cluster: orders
+  type: ClusterIP
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  annotations:
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
+    storecluster.io/applied-hash: "4bc4bb420a54ecd1"
+    storecluster.io/checksum: "70d06ad854c1eb46"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  minAvailable: 1
+  selector:
+    matchLabels:
+      storecluster.io/cluster: orders
+  unhealthyPodEvictionPolicy: IfHealthyBudget
+---
+apiVersion: v1
+data:
+  username: c3RvcmUtb3BlcmF0b3I=
+  password: dGhyb3du
+  setup-password: c2V0dXA=
+immutable: true
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-operator-login
+  namespace: shop
+type: Opaque
+---
+apiVersion: v1
+data:
+  username: c3RvcmUtYWdlbnQ=
+  password: dGhyb3du
+immutable: false
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-agent-login
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: Opaque
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  annotations:
+    storecluster.io/bootstrap-mode: seed
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
+    storecluster.io/cluster-token: token
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "68f845470e0d37e5"
+    storecluster.io/checksum: da040e973abbe068
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+    storecluster.io/member: orders-1
+  name: orders-1
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  podManagementPolicy: Parallel
+  replicas: 1
+  revisionHistoryLimit: 2
+  selector:
+    matchLabels:
+      storecluster.io/member: orders-1
+  serviceName: orders-peers
+  template:
+    metadata:
+      annotations:
+        storecluster.io/template-hash: "94e00141ccea3371"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "2381"
+        prometheus.io/path: /metrics
+      labels:
+        app.kubernetes.io/name: store
+        app.kubernetes.io/instance: orders
+        app.kubernetes.io/managed-by: store-operator
+        storecluster.io/cluster: orders
+        storecluster.io/member: orders-1
+        storecluster.io/routed: "true"
+    spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    storecluster.io/cluster: orders
+                topologyKey: kubernetes.io/hostname
+              weight: 100
+      automountServiceAccountToken: false
+      containers:
+        - args:
+            - "--name=orders-1"
+            - "--data-dir=/data/orders-1"
+            - "--advertise-client-urls=https://orders-1-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-1-0.orders-peers.shop.svc:2380"
+            - "--listen-metrics-urls=http://0.0.0.0:2381"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster-state=new"
+            - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
+            - "--require-auth"
+            - "--shadow-of=https://etcd-0.etcd.shop.svc:2379,https://etcd-1.etcd.shop.svc:2379"
+            - "--shadow-rate-limit=16777216"
+            - "--shadow-verification-interval=10m"
+            - "--shadow-credentials-dir=/etc/store/etcd"
+          command:
+            - /app/store
+          env:
+            - name: STORE_PEER_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: POD_UID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.uid
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /livez
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 2
+            periodSeconds: 10
+            timeoutSeconds: 5
+          name: store
+          ports:
+            - containerPort: 2379
+              name: client
+              protocol: TCP
+            - containerPort: 2380
+              name: peer
+              protocol: TCP
+            - containerPort: 2381
+              name: metrics
+              protocol: TCP
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: "/readyz?degraded=true"
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 4
+            periodSeconds: 3
+            timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          startupProbe:
+            failureThreshold: 150
+            httpGet:
+              path: /livez
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 2
+            periodSeconds: 2
+            timeoutSeconds: 5
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /data
+              name: data
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
+            - mountPath: /etc/store/etcd
+              name: etcd-credentials
+              readOnly: true
+        - args:
+            - "--location=/etc/store/backup/volume"
+            - "--cluster-name=shop/orders"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--cacert=/etc/store/tls/client/ca.crt"
+            - "--cert=/etc/store/tls/client/tls.crt"
+            - "--key=/etc/store/tls/client/tls.key"
+            - "--user=root"
+            - "--password-file=/etc/store/backup-login/setup-password"
+            - "--scratch-dir=/scratch"
+            - "--scratch-limit=17179869184"
+            - "--listen-metrics-urls=http://0.0.0.0:2385"
+            - "--listen-control-urls=https://0.0.0.0:2386"
+          command:
+            - /app/store
+            - agent
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /health
+              port: backup
+              scheme: HTTP
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+          name: backup-agent
+          ports:
+            - containerPort: 2385
+              name: backup
+              protocol: TCP
+            - containerPort: 2386
+              name: backup-control
+              protocol: TCP
+          resources:
+            limits:
+              cpu: "250m"
+              memory: "512Mi"
+            requests:
+              cpu: "10m"
+              memory: "64Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /scratch
+              name: backup-scratch
+            - mountPath: /etc/store/backup/volume
+              name: backup-volume
+            - mountPath: /etc/store/backup-login
+              name: backup-login
+              readOnly: true
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 60
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              storecluster.io/cluster: orders
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+      volumes:
+        - emptyDir:
+            sizeLimit: "34359738368"
+          name: backup-scratch
+        - name: backup-volume
+          persistentVolumeClaim:
+            claimName: backups
+        - name: backup-login
+          secret:
+            defaultMode: 288
+            items:
+              - key: setup-password
+                path: setup-password
+            optional: true
+            secretName: orders-operator-login
+        - name: etcd-credentials
+          secret:
+            defaultMode: 288
+            items:
+              - key: ca.crt
+                path: ca.crt
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: etcd-root-password
+                path: etcd-root-password
+            optional: true
+            secretName: etcd-client
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-1-peer-tls
+  updateStrategy:
+    type: OnDelete
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        annotations:
+          storecluster.io/cluster-token: token
+        labels:
+          app.kubernetes.io/managed-by: store-operator
+          storecluster.io/cluster: orders
+          storecluster.io/member: orders-1
+        name: data
+      spec:
+        accessModes:
+          - ReadWriteOnce
+        resources:
+          requests:
+            storage: "8Gi"
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  annotations:
+    storecluster.io/bootstrap-mode: join
+    storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
+    storecluster.io/cluster-token: token
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
+    storecluster.io/applied-hash: "6bedb43fd00fe05a"
+    storecluster.io/checksum: "68daaf1ca503cfd8"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+    storecluster.io/member: orders-2
+  name: orders-2
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+spec:
+  podManagementPolicy: Parallel
+  replicas: 1
+  revisionHistoryLimit: 2
+  selector:
+    matchLabels:
+      storecluster.io/member: orders-2
+  serviceName: orders-peers
+  template:
+    metadata:
+      annotations:
+        storecluster.io/template-hash: "94e00141ccea3371"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "2381"
+        prometheus.io/path: /metrics
+      labels:
+        app.kubernetes.io/name: store
+        app.kubernetes.io/instance: orders
+        app.kubernetes.io/managed-by: store-operator
+        storecluster.io/cluster: orders
+        storecluster.io/member: orders-2
+        storecluster.io/routed: "true"
+    spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    storecluster.io/cluster: orders
+                topologyKey: kubernetes.io/hostname
+              weight: 100
+      automountServiceAccountToken: false
+      containers:
+        - args:
+            - "--name=orders-2"
+            - "--data-dir=/data/orders-2"
+            - "--advertise-client-urls=https://orders-2-0.orders-peers.shop.svc:2379"
+            - "--listen-peer-urls=https://0.0.0.0:2380"
+            - "--initial-advertise-peer-urls=https://orders-2-0.orders-peers.shop.svc:2380"
+            - "--listen-metrics-urls=http://0.0.0.0:2381"
+            - "--initial-cluster=orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
+            - "--initial-cluster-state=existing"
+            - "--initial-cluster-token=token"
+            - "--auto-compaction-mode=periodic"
+            - "--auto-compaction-retention=1h"
+            - "--listen-client-urls=https://0.0.0.0:2379"
+            - "--cert-file=/etc/store/tls/client/tls.crt"
+            - "--key-file=/etc/store/tls/client/tls.key"
+            - "--trusted-ca-file=/etc/store/tls/client/ca.crt"
+            - "--client-cert-auth"
+            - "--peer-cert-file=/etc/store/tls/peer/tls.crt"
+            - "--peer-key-file=/etc/store/tls/peer/tls.key"
+            - "--peer-trusted-ca-file=/etc/store/tls/peer/ca.crt"
+            - "--peer-client-cert-auth"
+            - "--peer-skip-client-san-verification"
+            - "--require-auth"
+            - "--shadow-of=https://etcd-0.etcd.shop.svc:2379,https://etcd-1.etcd.shop.svc:2379"
+            - "--shadow-rate-limit=16777216"
+            - "--shadow-verification-interval=10m"
+            - "--shadow-credentials-dir=/etc/store/etcd"
+          command:
+            - /app/store
+          env:
+            - name: STORE_PEER_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: STORE_AUTH_SETUP_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  key: setup-password
+                  name: orders-operator-login
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: ETCDCTL_ENDPOINTS
+              value: "https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - name: ETCDCTL_CACERT
+              value: /etc/store/tls/client/ca.crt
+            - name: ETCDCTL_CERT
+              value: /etc/store/tls/client/tls.crt
+            - name: ETCDCTL_KEY
+              value: /etc/store/tls/client/tls.key
+            - name: ETCDCTL_USER
+              value: "root:$(STORE_AUTH_SETUP_PASSWORD)"
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: POD_UID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.uid
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /livez
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 2
+            periodSeconds: 10
+            timeoutSeconds: 5
+          name: store
+          ports:
+            - containerPort: 2379
+              name: client
+              protocol: TCP
+            - containerPort: 2380
+              name: peer
+              protocol: TCP
+            - containerPort: 2381
+              name: metrics
+              protocol: TCP
+          readinessProbe:
+            failureThreshold: 3
+            httpGet:
+              path: "/readyz?degraded=true"
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 4
+            periodSeconds: 3
+            timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: "512Mi"
+            requests:
+              cpu: "100m"
+              memory: "256Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          startupProbe:
+            failureThreshold: 150
+            httpGet:
+              path: /livez
+              port: metrics
+              scheme: HTTP
+            initialDelaySeconds: 2
+            periodSeconds: 2
+            timeoutSeconds: 5
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /data
+              name: data
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+            - mountPath: /etc/store/tls/peer
+              name: tls-peer
+              readOnly: true
+            - mountPath: /etc/store/etcd
+              name: etcd-credentials
+              readOnly: true
+        - args:
+            - "--location=/etc/store/backup/volume"
+            - "--cluster-name=shop/orders"
+            - "--endpoints=https://$(POD_NAME).orders-peers.shop.svc:2379"
+            - "--cacert=/etc/store/tls/client/ca.crt"
+            - "--cert=/etc/store/tls/client/tls.crt"
+            - "--key=/etc/store/tls/client/tls.key"
+            - "--user=root"
+            - "--password-file=/etc/store/backup-login/setup-password"
+            - "--scratch-dir=/scratch"
+            - "--scratch-limit=17179869184"
+            - "--listen-metrics-urls=http://0.0.0.0:2385"
+            - "--listen-control-urls=https://0.0.0.0:2386"
+          command:
+            - /app/store
+            - agent
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          image: "registry.example/store:1.0"
+          imagePullPolicy: IfNotPresent
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /health
+              port: backup
+              scheme: HTTP
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+          name: backup-agent
+          ports:
+            - containerPort: 2385
+              name: backup
+              protocol: TCP
+            - containerPort: 2386
+              name: backup-control
+              protocol: TCP
+          resources:
+            limits:
+              cpu: "250m"
+              memory: "512Mi"
+            requests:
+              cpu: "10m"
+              memory: "64Mi"
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          terminationMessagePolicy: FallbackToLogsOnError
+          volumeMounts:
+            - mountPath: /scratch
+              name: backup-scratch
+            - mountPath: /etc/store/backup/volume
+              name: backup-volume
+            - mountPath: /etc/store/backup-login
+              name: backup-login
+              readOnly: true
+            - mountPath: /etc/store/tls/client
+              name: tls-client
+              readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 60
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              storecluster.io/cluster: orders
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+      volumes:
+        - emptyDir:
+            sizeLimit: "34359738368"
+          name: backup-scratch
+        - name: backup-volume
+          persistentVolumeClaim:
+            claimName: backups
+        - name: backup-login
+          secret:
+            defaultMode: 288
+            items:
+              - key: setup-password
+                path: setup-password
+            optional: true
+            secretName: orders-operator-login
+        - name: etcd-credentials
+          secret:
+            defaultMode: 288
+            items:
+              - key: ca.crt
+                path: ca.crt
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: etcd-root-password
+                path: etcd-root-password
+            optional: true
+            secretName: etcd-client
+        - name: tls-client
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-server-tls
+        - name: tls-peer
+          secret:
+            defaultMode: 288
+            items:
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+              - key: ca.crt
+                path: ca.crt
+            secretName: orders-2-peer-tls
+  updateStrategy:
+    type: OnDelete
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        annotations:
+          storecluster.io/cluster-token: token
+        labels:
+          app.kubernetes.io/managed-by: store-operator
+          storecluster.io/cluster: orders
+          storecluster.io/member: orders-2
+        name: data
+      spec:
+        accessModes:
+          - ReadWriteOnce
+        resources:
+          requests:
+            storage: "8Gi"
+---
+apiVersion: v1
+data:
+  ca.crt: Y3VycmVudA==
+  ca.key: Y3VycmVudCdzIGtleQ==
+  next.crt: bmV4dA==
+  next.key: bmV4dCdzIGtleQ==
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-client-ca
+  namespace: shop
+type: Opaque
+---
+apiVersion: v1
+data:
+  tls.crt: Y2VydGlmaWNhdGU=
+  tls.key: a2V5
+  ca.crt: Y2EtYnVuZGxl
+kind: Secret
+metadata:
+  annotations:
+    storecluster.io/updated-at: "2026-11-23T10:00:00Z"
+  labels:
+    app.kubernetes.io/name: store
+    app.kubernetes.io/instance: orders
+    app.kubernetes.io/managed-by: store-operator
+    storecluster.io/cluster: orders
+  name: orders-1-server-tls
+  namespace: shop
+  ownerReferences:
+    - apiVersion: storecluster.io/v1beta1
+      blockOwnerDeletion: true
+      controller: true
+      kind: StoreCluster
+      name: orders
+      uid: "00000000-0000-0000-0000-000000000001"
+type: kubernetes.io/tls
