@@ -9,8 +9,9 @@ spec: {}
 #    client: { mode: Plaintext }
 #  auth:
 #    rootSecretRef: { name: "{{ .Release.Name }}-etcd", key: etcd-root-password }
-#  replication:
-#    source: { endpoints: ["https://etcd.east.example.com:2379"], credentialsSecretRef: { name: east-client } }
+#  shadow:    # Follows an existing etcd read-only, and adds backups, history and undo to it.
+#    endpoints: ["https://etcd.example.com:2379"]
+#    credentialsSecretRef: { name: etcd-client }
 
 # StoreBackupSchedules by name. Each value is the spec of a schedule without clusterRef. Requires spec.backup.
 backupSchedules: {}

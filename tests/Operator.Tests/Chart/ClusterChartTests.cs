@@ -38,6 +38,13 @@ public sealed partial class ClusterChartTests
     }
 
     [Fact]
+    public async Task The_test_pod_of_a_shadow_needs_no_linearizable_read()
+    {
+        var pod = (await RenderAsync("spec: {shadow: {endpoints: ['https://etcd:2379']} }")).OfKind("Pod");
+        Assert.Contains("--dry-run", $"{pod["spec"]!["containers"]![0]!["command"]}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_spec_of_every_sample_is_rendered_unchanged()
     {
         var samples = Directory

@@ -23,7 +23,12 @@ spec:
     - name: etcdctl
       image: {{ .Values.tests.image | quote }}
       imagePullPolicy: IfNotPresent
+      {{- if $spec.shadow }}
+      {{- /* A shadow rejects the read of `endpoint health`. This changes nothing, and passes if it follows etcd. */}}
+      command: [store, standby, promote, --dry-run, --command-timeout=30s]
+      {{- else }}
       command: [etcdctl, endpoint, health, --command-timeout=30s]
+      {{- end }}
       env:
         - { name: ETCDCTL_ENDPOINTS, value: {{ include "store-cluster.endpoint" . | quote }} }
         {{- if $tls }}
