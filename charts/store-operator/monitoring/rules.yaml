@@ -421,8 +421,8 @@ groups:
             Replication to {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} is
             {{ $value | humanizeDuration }} behind.
           description: >-
-            A failover would lose the writes of this period, and a tenant move cannot finish. Check the source, the
-            network between the clusters, and the disks of the target.
+            A failover would lose the writes of this period, a shadow has not backed them up, and a tenant move
+            cannot finish. Check the source, the network between the clusters, and the disks of the target.
           runbook_url: operator/docs/runbooks.md#storereplicationlagging
       - alert: StoreReplicationBlocked
         expr: max by (job, tenant, reason) (storecluster_replication_blocked{job=~"etcd/.*"}) == 1
@@ -434,8 +434,8 @@ groups:
             Replication to {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} is blocked by
             {{ $labels.reason }}.
           description: >-
-            The link retries automatically. Check the status of the StoreCluster or StoreTenant, or run "store standby
-            status", for the cause and the remedy.
+            The link retries automatically, but a divergence may need a decision. Check the status of the StoreCluster
+            or StoreTenant, or run "store standby status", for the cause and the remedy.
           runbook_url: operator/docs/runbooks.md#storereplicationblocked
       - alert: StoreReplicationCopySlow
         expr: max by (job, tenant) (storecluster_replication_copying{job=~"etcd/.*"}) == 1
@@ -447,18 +447,28 @@ groups:
             {{ $labels.job }}{{ with $labels.tenant }} (tenant {{ . }}){{ end }} has been copying its source for an
             hour.
           description: >-
-            A standby has no current data until its copy is complete. Check that the number of copied bytes in the
-            status is increasing.
+            A standby or shadow has no current data until its copy is complete. Check that the number of copied bytes
+            in the status is increasing.
           runbook_url: operator/docs/runbooks.md#storereplicationcopyslow
       - alert: StoreStandbyNotReady
-        expr: max by (job, reason) (storecluster_replication_failed_check{job=~"etcd/.*"}) == 1
+        expr: max by (job, reason) (storecluster_replication_failed_check{job=~"etcd/.*",reason!="NotVerified"}) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: The standby {{ $labels.job }} fails the readiness check {{ $labels.reason }}.
-          description: A failover to this cluster may not work. Run "store standby status" for the remedy.
+          description: This cluster may not be able to take over. Run "store standby status" for the remedy.
           runbook_url: operator/docs/runbooks.md#storestandbynotready
+      - alert: StoreReplicationNotVerified
+        # The members know the configured interval, and fail this check when a comparison is ten minutes overdue.
+        expr: max by (job) (storecluster_replication_failed_check{job=~"etcd/.*",reason="NotVerified"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The comparison of {{ $labels.job }} with its source is overdue.
+          description: A difference in the data of this standby or shadow, and in its backups, would go unnoticed.
+          runbook_url: operator/docs/runbooks.md#storereplicationnotverified
       - alert: StoreSwitchoverStuck
         expr: max by (job, tenant) (storecluster_replication_switching_over{job=~"etcd/.*"}) == 1
         for: 2m

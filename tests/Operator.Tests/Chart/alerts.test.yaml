@@ -832,8 +832,8 @@ tests:
             exp_annotations:
               summary: Replication to etcd/s is 2m 0s behind.
               description: >-
-                A failover would lose the writes of this period, and a tenant move cannot finish. Check the source, the
-                network between the clusters, and the disks of the target.
+                A failover would lose the writes of this period, a shadow has not backed them up, and a tenant move
+                cannot finish. Check the source, the network between the clusters, and the disks of the target.
               runbook_url: operator/docs/runbooks.md#storereplicationlagging
       - alertname: StoreStandbyNotReady
         eval_time: 11m
@@ -841,7 +841,7 @@ tests:
           - exp_labels: { severity: warning, job: etcd/s, reason: InsufficientQuota }
             exp_annotations:
               summary: The standby etcd/s fails the readiness check InsufficientQuota.
-              description: A failover to this cluster may not work. Run "store standby status" for the remedy.
+              description: This cluster may not be able to take over. Run "store standby status" for the remedy.
               runbook_url: operator/docs/runbooks.md#storestandbynotready
       - alertname: StoreSwitchoverStuck
         eval_time: 3m
@@ -853,3 +853,33 @@ tests:
                 The source may be fenced, so that neither cluster accepts writes. Restore the connection between the
                 clusters, or cancel the switchover.
               runbook_url: operator/docs/runbooks.md#storeswitchoverstuck
+  - name: a shadow that has diverged and is not verified alerts, and a late comparison does not
+    interval: 1m
+    input_series:
+      - series: storecluster_replication_failed_check{job="etcd/s",pod="a",reason="NotVerified"}
+        values: 1x20
+      - series: storecluster_replication_failed_check{job="etcd/late",pod="a",reason="NotVerified"}
+        values: 1x5 stale
+      - series: storecluster_replication_blocked{job="etcd/s",pod="a",reason="Diverged"}
+        values: 1x20
+    alert_rule_test:
+      - { alertname: StoreReplicationNotVerified, eval_time: 9m, exp_alerts: [] }
+      - { alertname: StoreStandbyNotReady, eval_time: 11m, exp_alerts: [] }
+      - alertname: StoreReplicationNotVerified
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s }
+            exp_annotations:
+              summary: The comparison of etcd/s with its source is overdue.
+              description: A difference in the data of this standby or shadow, and in its backups, would go unnoticed.
+              runbook_url: operator/docs/runbooks.md#storereplicationnotverified
+      - alertname: StoreReplicationBlocked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, reason: Diverged }
+            exp_annotations:
+              summary: Replication to etcd/s is blocked by Diverged.
+              description: >-
+                The link retries automatically, but a divergence may need a decision. Check the status of the
+                StoreCluster or StoreTenant, or run "store standby status", for the cause and the remedy.
+              runbook_url: operator/docs/runbooks.md#storereplicationblocked
