@@ -8,6 +8,7 @@ sealed partial record Guide(string Page)
     public static readonly Guide Recovery = new("disaster-recovery.md"),
         Backups = new("backup-and-restore.md"),
         Standby = new("standby.md"),
+        Shadow = new("shadow.md"),
         Runbooks = new("runbooks.md");
 
     /// <summary>The page's code blocks and inline commands as shell scripts, in order and without duplicates.</summary>

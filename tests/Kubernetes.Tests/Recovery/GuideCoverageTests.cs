@@ -10,6 +10,7 @@ public sealed partial class GuideCoverageTests
     [InlineData(nameof(Guide.Recovery))]
     [InlineData(nameof(Guide.Backups))]
     [InlineData(nameof(Guide.Standby))]
+    [InlineData(nameof(Guide.Shadow))]
     public void A_test_follows_every_command_of_the_guide(string name)
     {
         var guide = (Guide)typeof(Guide).GetField(name)!.GetValue(null)!;
@@ -21,6 +22,10 @@ public sealed partial class GuideCoverageTests
         Assert.Empty(guide.Scripts.Except(followed));
     }
 
-    [GeneratedRegex(@"(?<guide>Recovery|Backups|Standby)\.Find\(\s*""(?<text>(?:[^""\\]|\\.)+)""", default, 1000)]
+    [GeneratedRegex(
+        @"(?<guide>Recovery|Backups|Standby|Shadow)\.Find\(\s*""(?<text>(?:[^""\\]|\\.)+)""",
+        default,
+        1000
+    )]
     private static partial Regex Selection();
 }
