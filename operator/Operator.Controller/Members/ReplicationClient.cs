@@ -85,7 +85,7 @@ sealed class ReplicationClient(MemberSession member)
             Revision = Math.Max(0, status.Header.Revision),
             Promotions = [.. status.Epochs.Where(epoch => epoch.Number > 0).Select(Read)],
             Link = status.Cluster is { } link ? Read(link) : null,
-            Shadow = status.Cluster?.Link is { Source.IsEtcd: true, Site: "" } ? ReadShadow(status.Epochs) : null,
+            Shadow = status.Cluster is { Link.IsShadow: true } ? ReadShadow(status.Epochs) : null,
             Tenants = [.. status.Tenants.Select(Read)],
             Epoch = checked((long)(status.Latest?.Number ?? 0)),
             PrimarySite = status.Latest is { } latest ? BoundedText.Truncate(latest.Site) : null,

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Store.Cli.Connections;
 using Store.Cli.Links;
 using Store.Cli.Options;
 using Store.Protocol;
@@ -47,13 +46,6 @@ static class PromoteCommand
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
-        // The API server would stay connected to etcd, which the switchover makes read-only.
-        if (
-            KubeadmShadow.IsInstalled
-            && run.Connection.Member.Options.Endpoint is { IsLoopback: true, Port: var port }
-            && port == new Uri(KubeadmShadow.ClientUrl).Port
-        )
-            throw new ConfigurationException("this shadow follows kubeadm's etcd; use `store kubeadm migrate` instead");
         var request = new PromoteRequest { Force = run.Has(Force), Ignore = { ReadIgnored(run) } };
         var prompts = request.Force && !run.Has(Vocabulary.Yes);
         var status = await (

@@ -72,9 +72,10 @@ sealed class ShadowPod(string text)
             .. security.Select(flag => $"peer-{flag}"),
             .. client.Select(flag => $"shadow-{flag}"),
         ];
-        var containers = new YamlSequenceNode(
-            Container(Member, request.Image, ["store", .. Dashed(member)], [data, .. certificates], volumes)
-        );
+        var server = Container(Member, request.Image, ["store", .. Dashed(member)], [data, .. certificates], volumes);
+        // The member then rejects `store standby promote`, after which the API server would stay on a read-only etcd.
+        server.Add("env", new YamlSequenceNode(((string[])["namespace", "name", "uid"]).Select(PodVariable)));
+        var containers = new YamlSequenceNode(server);
         if (request.Agent is { } agent)
             containers.Add(
                 AgentContainer(request, agent with { Mounts = [.. agent.Mounts, .. certificates] }, client, volumes)
@@ -215,6 +216,14 @@ sealed class ShadowPod(string text)
         pod.Add("spec", spec);
         return Yaml.Format(pod);
     }
+
+    static YamlMappingNode PodVariable(string field) =>
+        Yaml.Parse(
+            $$"""
+            name: POD_{{field.ToUpperInvariant()}}
+            valueFrom: { fieldRef: { fieldPath: metadata.{{field}} } }
+            """
+        )!;
 
     static IEnumerable<string> Dashed(IEnumerable<string> flags) => flags.Select(flag => $"--{flag}");
 
