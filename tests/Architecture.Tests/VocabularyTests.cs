@@ -121,6 +121,8 @@ public sealed class VocabularyTests
             from page in HelpPage.All
             let words = page.Command.Split(' ')
             where words[0] == "store" && !LocalCommands.Contains(words[1])
+            // A shadow's pod outlives the command, so both use kubeadm's certificates.
+            where words is not [_, "kubeadm", "shadow", ..]
             from flag in FixedMemberCommands.Contains(words[1]) ? SettingFlags : SettingFlags.Concat(EndpointFlags)
             where !page.Has(flag)
             select $"{page.Command} lacks {flag}"

@@ -62,7 +62,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
         init;
     } = TokenBucket.Unlimited;
 
-    /// <summary>The epochs of a shadow whose copy a migration continues. They replace the one that is derived.</summary>
+    /// <summary>The epochs of a shadow whose copy a migration continues. They replace the derived one.</summary>
     public IReadOnlyList<Epoch> Epochs { get; init; } = [];
 
     /// <summary>The pod in which the target runs, if any.</summary>

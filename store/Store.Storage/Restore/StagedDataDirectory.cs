@@ -57,7 +57,7 @@ public sealed class StagedDataDirectory : IDisposable
         RestoreOptions options
     ) => Create(dataDirectory, walDirectory, identity, first, engine => StateRestore.Run(read, options, engine));
 
-    /// <summary>Creates a directory with the identity, the state and the history of another, which is unchanged.</summary>
+    /// <summary>Creates a directory with the identity, state and history of another, which it only reads.</summary>
     /// <param name="original">The data directory of a stopped member that is the only one in its cluster.</param>
     /// <exception cref="StorageException">The original is in use, incomplete or corrupt.</exception>
     public static StagedDataDirectory Clone(string original, string dataDirectory)

@@ -5,7 +5,7 @@ using Store.Protocol.Replication;
 
 namespace Benchmarks;
 
-/// <summary>Writes to etcd ten times per second, and measures when each acknowledged write reaches its shadow.</summary>
+/// <summary>Writes to etcd ten times per second, and measures when each write reaches its shadow.</summary>
 /// <param name="shadow">The shadow, or <c>null</c> to send only the writes.</param>
 sealed class LagProbe(MemberProcess etcd, MemberProcess? shadow)
 {

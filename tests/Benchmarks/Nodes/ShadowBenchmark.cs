@@ -3,14 +3,14 @@ using static Benchmarks.WorkloadBenchmark;
 
 namespace Benchmarks;
 
-/// <summary>Measures what a shadow costs etcd under the load of a large Kubernetes cluster, and how far it lags.</summary>
+/// <summary>Measures what a shadow costs etcd under the load of many nodes, and how far it lags.</summary>
 static class ShadowBenchmark
 {
     public static async Task<string> RunAsync(Options options, CancellationToken stop)
     {
         var table = new StringBuilder(
-            "\n| nodes | shadow | writes/s | write p99 ms | cores of etcd | of its leader | of the source | of the other"
-                + " follower | of the generator | lag p50 ms | p99 ms | max ms | reported lag p99 ms |\n"
+            "\n| nodes | shadow | writes/s | write p99 ms | cores of etcd | of its leader | of the source |"
+                + " of the other follower | of the generator | lag p50 ms | p99 ms | max ms | reported lag p99 ms |\n"
                 + $"|{string.Concat(Enumerable.Repeat("---|", 13))}\n"
         );
         foreach (var nodes in options.Nodes)

@@ -126,8 +126,8 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
             TimeSpan.FromMinutes(5)
         );
 
-        var point =
-            $"--at {DateTimeOffset.FromUnixTimeMilliseconds(second):s}Z --backup-set {(await BackupSetsAsync(host))[^1]}";
+        var set = (await BackupSetsAsync(host))[^1];
+        var point = $"--at {DateTimeOffset.FromUnixTimeMilliseconds(second):s}Z --backup-set {set}";
         var variables = $"{guide.Variables(host)} DATA={AgedCluster.DataDirectory} POINT='{point}'";
         output.WriteLine(await host.RunAsync($"{variables}\n{Block("snapshot export")}\n{Block("etcdutl snapshot")}"));
         foreach (var step in (string[])["pidof", "previous-", "/readyz"])
@@ -146,7 +146,9 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         );
         Assert.Equal("1234", await host.RunAsync(Pin));
         Assert.Equal("3.5.30", (string?)(await MigratingCluster.StatusAsync(host))["version"]);
-        await host.UntilAsync("store show /registry/namespaces/shop && store standby status | grep 'Link: *following'");
+        await host.UntilAsync(
+            "store standby status >status; grep -E 'Revision: +[0-9]{10}' status && grep -E 'Link: +following' status"
+        );
     }
 
     /// <summary>Returns the IDs, starting with the latest.</summary>

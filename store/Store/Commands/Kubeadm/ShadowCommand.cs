@@ -48,7 +48,8 @@ static class ShadowCommand
         MetricsAddress = Value(
             "--metrics-address",
             "IP",
-            $"Address on which the shadow (port {ShadowPod.MetricsPort}) and its agent ({ShadowPod.AgentPort}) serve metrics.",
+            $"Address on which the shadow (port {ShadowPod.MetricsPort}) and its agent ({ShadowPod.AgentPort}) serve"
+                + " metrics.",
             "127.0.0.1"
         );
 
@@ -114,7 +115,7 @@ static class ShadowCommand
         catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
             var state = setup?.HasStarted is true
-                ? "etcd is unchanged, and the pod keeps trying: run this command again, or `store kubeadm shadow remove`"
+                ? "etcd is unchanged, and the pod remains: run this command again, or `store kubeadm shadow remove`"
                 : "Nothing was changed";
             return CommandInvoker.Fail(parsed, KubeadmCommand.Describe(e, state));
         }

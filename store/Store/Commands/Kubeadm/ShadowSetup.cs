@@ -32,7 +32,7 @@ sealed class ShadowSetup
     /// <summary>Whether <see cref="StartAsync"/> has changed the node.</summary>
     public bool HasStarted { get; private set; }
 
-    /// <summary>Starts the shadow or changes its settings, and waits until it has a verified copy and a backup.</summary>
+    /// <summary>Starts or reconfigures the shadow, and waits until it has a verified copy and a backup.</summary>
     /// <param name="prepare">Creates the agent's files once the checks have passed.</param>
     public async Task StartAsync(ShadowRequest request, Action prepare)
     {
@@ -61,7 +61,7 @@ sealed class ShadowSetup
         );
     }
 
-    /// <param name="directory">The shadow's directory, for a node on which <c>kubeadm reset</c> removed the pod.</param>
+    /// <param name="directory">The shadow's directory, in case <c>kubeadm reset</c> has removed the pod.</param>
     public static async Task RemoveAsync(ShadowFiles files, string directory, StepReporter progress)
     {
         var pod = files.Pod;
