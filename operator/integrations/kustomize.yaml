@@ -31,6 +31,7 @@ nameReference:
       - { kind: StoreCluster, path: spec/podTemplate/spec/volumes/secret/secretName }
       - { kind: StoreCluster, path: spec/replication/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/replication/tlsSecretRef/name }
+      - { kind: StoreCluster, path: spec/shadow/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/memberSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/client/issuer/provided/operatorSecretRef/name }
       - { kind: StoreCluster, path: spec/tls/peer/issuer/provided/memberSecretRef/name }
