@@ -46,10 +46,15 @@ static class EffectiveSpec
         return (sized with { Spec = spec }, view.Status.Update!.StableImage!);
     }
 
-    /// <summary>Returns whether the current spec produces the same pods as the stable spec.</summary>
+    /// <summary>
+    /// Returns whether the current spec produces the same pods as the stable spec. The templates are compared too,
+    /// because they contain settings that are never rolled back, such as spec.auth and spec.shadow.
+    /// </summary>
     public static bool IsStable(ClusterView view) =>
         StableSpec(view) is { } stable
-        && Fingerprint.Of(MergePodFields(stable, view.Spec)) == Fingerprint.Of(view.Spec);
+        && Fingerprint.Of(MergePodFields(stable, view.Spec)) == Fingerprint.Of(view.Spec)
+        && FingerprintOf(view, (view.Cluster with { Spec = stable with { Storage = view.Spec.Storage } }, view.Image))
+            == FingerprintOf(view, (view.Cluster, view.Image));
 
     static StoreClusterSpec? StableSpec(ClusterView view) =>
         SpecRevisions.Read(view, view.Status.Update?.StableRevision);

@@ -209,10 +209,10 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
         Assert.Equal("value", await GetAsync("last"));
         await shell.RunAsync("kubectl storecluster etcdctl orders -- put new value; helm test orders");
         await shell.RunAsync(Shadow.Find("shadow: null"));
+        Assert.DoesNotMatch("--shadow-of|--user=root", await shell.RunAsync("kubectl get pods -o yaml"));
         await shell.RunAsync("kubectl storecluster backup orders");
         var after = await UntilAsync("working backups", GuideCluster.IsHealthy);
         Assert.Equal(GuideCluster.Backup(before, "backupSetID"), GuideCluster.Backup(after, "backupSetID"));
-        Assert.DoesNotMatch("--shadow-of|--user=root", await shell.RunAsync("kubectl get pods -o yaml"));
         var history = await shell.RunAsync("kubectl exec orders-2-0 -c store -- store history first --deleted");
         Assert.Contains("first", history, StringComparison.Ordinal);
     }

@@ -92,6 +92,17 @@ public sealed class RolloutTests
     }
 
     [Fact]
+    public void A_change_of_a_setting_that_is_never_rolled_back_needs_no_rollout_slot()
+    {
+        var world = Stable();
+        for (var number = 1; number <= 3; number++)
+            world.Member(number, member => member.PodImage = "localhost/store:previous-spec");
+        world.Spec(spec => spec with { Replication = Site.Sites });
+        var plan = Planner.Decide(Planner.Diagnose(world.View().With(new RolloutObservation { IsAdmitted = false })));
+        Assert.Equal((RuleNames.RollingUpdate, 0), (plan.Rule, plan.Blocked.Count));
+    }
+
+    [Fact]
     public void A_rolling_update_in_progress_continues_after_an_operator_restart()
     {
         var world = Stable();
