@@ -31,8 +31,8 @@ public static class RecoveryPlanner
             var descriptions = clusters.OrderByDescending(LatestTime).Select(Describe);
             throw new BackupException(
                 BackupFailure.NotRecoverable,
-                $"the location contains backups of multiple clusters: {string.Join(", ", descriptions)}; select one"
-                    + $" with --backup-set (backupSetID on Kubernetes)"
+                $"the location contains backups of multiple clusters or timelines: {string.Join(", ", descriptions)};"
+                    + $" select one with --backup-set (backupSetID with the operator)"
             );
         }
         var own = clusters[0].ToList();
@@ -43,7 +43,7 @@ public static class RecoveryPlanner
                 other.Failure,
                 $"{other.Message}. That backup belongs to a different cluster and is newer than all usable backups; to"
                     + $" restore the usable backups, specify --backup-set {plan.Chain[0].Incarnation}"
-                    + $" (backupSetID on Kubernetes)"
+                    + $" (backupSetID with the operator)"
             );
         return
             target is not RecoveryTarget.Revision
@@ -73,7 +73,7 @@ public static class RecoveryPlanner
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"backup set {latest.Id} of cluster {name} is the latest, but {ahead.Id} has a higher revision; select"
-                    + " one with --backup-set (backupSetID on Kubernetes)"
+                    + " one with --backup-set (backupSetID with the operator)"
             );
         return Find(content with { Backups = latest.Backups }, cluster: null, target);
     }

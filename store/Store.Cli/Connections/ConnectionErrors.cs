@@ -39,11 +39,14 @@ static class ConnectionErrors
             null => exception.Message,
         };
 
-    static string Unreachable(
-        string[] endpoints,
-        string cause,
-        string advice = "check --endpoints or ETCDCTL_ENDPOINTS"
-    ) => $"cannot connect to a member at {string.Join(", ", endpoints)} ({cause}); {advice}";
+    static string Unreachable(string[] endpoints, string cause, string? advice = null)
+    {
+        advice ??=
+            endpoints is [KubeadmShadow.ClientUrl] && KubeadmShadow.IsInstalled
+                ? "check this node's shadow with `store kubeadm shadow status`"
+                : "check --endpoints or ETCDCTL_ENDPOINTS";
+        return $"cannot connect to a member at {string.Join(", ", endpoints)} ({cause}); {advice}";
+    }
 
     /// <summary>Determines why the last endpoint failed, because gRPC reports only that it could not connect.</summary>
     static async Task<string> DescribeFailureAsync(Status status, ParseResult parsed)

@@ -38,7 +38,7 @@ static class StatusCommand
             ["Revision:", $"{status.Header.Revision}"],
             ["Epoch:", Describe(status.Epochs)],
             .. status.Cluster is { } link ? LinkFormat.Fields(link) : [],
-            .. status.Readiness is { } readiness ? Fields(readiness, status.Cluster!.Progress.Problem) : [],
+            .. status.Readiness is { } readiness ? Fields(readiness, status.Cluster!) : [],
             .. status.Slots.Select(Describe),
             .. status.Epochs.Select(DescribeCopy),
             [
@@ -50,11 +50,17 @@ static class StatusCommand
             .. status.Tenants.Select(Describe),
         ];
 
-    static string[][] Fields(Readiness readiness, Problem? shown) =>
+    /// <summary>The readiness is that for a failover, which a shadow does not have.</summary>
+    static string[][] Fields(Readiness readiness, LinkStatus link) =>
         [
-            ["Promotable:", readiness.Obstacles.Count == 0 ? "yes" : "no"],
+            [
+                "Promotable:",
+                link.Link.IsShadow ? ""
+                : readiness.Obstacles.Count == 0 ? "yes"
+                : "no",
+            ],
             .. readiness
-                .Obstacles.Except([shown])
+                .Obstacles.Except([link.Progress.Problem])
                 .Select(problem => new[] { "Obstacle:", LinkFormat.Problem(problem) }),
             .. readiness.Warnings.Select(problem => new[] { "Warning:", LinkFormat.Problem(problem) }),
         ];

@@ -10,6 +10,7 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
 {
     const string Pin = "kubectl -n shop get secret bank -o jsonpath={.data.pin} | base64 -d",
         Files = "find /etc/kubernetes /var/lib /opt /usr/local/bin /mnt -maxdepth 2 -path '*store*'",
+        Images = "ctr -n k8s.io images list --quiet",
         Servers = "pidof etcd kube-apiserver",
         Mirror = "kubectl -n kube-system get pods -l component=store-shadow -o name";
 
@@ -23,6 +24,7 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
             await AgedCluster.CreateAsync(hosts);
             await host.RunAsync("mkdir /root/nfs; mount --bind /root/nfs /mnt");
             var before = await host.RunAsync($"{Files}; ls /etc/kubernetes; {Servers}");
+            var images = await host.RunAsync(Images);
             await InstallAsync(host);
             await RejectBadInputAsync(host);
 
@@ -32,12 +34,14 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
             Assert.Equal("1234", await host.RunAsync(Pin));
             Assert.EndsWith(await host.RunAsync(Servers), before, StringComparison.Ordinal);
             await RequireProtectionAsync(host);
+            await SurviveMistakesAsync(host);
 
             await RestoreEtcdAsync(host);
 
-            output.WriteLine(await host.RunAsync($"{Block("shadow remove").Trim()} --yes\n{Block("images remove")}"));
+            output.WriteLine(await host.RunAsync($"{Block("remove --yes\n")}\n{Block("images remove")}"));
             Assert.Equal(before[..before.LastIndexOf('\n')], await host.RunAsync($"{Files}; ls /etc/kubernetes"));
             await host.UntilAsync($"! pidof store && test -z \"$({Mirror})\"");
+            Assert.Equal(images, await host.RunAsync(Images));
             Assert.Equal("", await host.RunAsync("etcdctl get --keys-only --prefix /store"));
         });
 
@@ -104,10 +108,32 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
     {
         foreach (var port in (int[])[2479, 2480])
             Assert.NotEqual(0, (await host.TryAsync($"curl -k https://127.0.0.1:{port}/version")).ExitCode);
+        await host.RunAsync(
+            "for pid in $(pidof store); do test -c /proc/$pid/root/etc/kubernetes/pki/etcd/ca.key; done"
+        );
         var promotion = await host.TryAsync("store standby promote");
         Assert.Contains("store kubeadm migrate", promotion.Error, StringComparison.Ordinal);
         var withoutBackups = await host.TryAsync(Start[..Start.IndexOf(" --location", StringComparison.Ordinal)]);
         Assert.Contains("specify their --location again", withoutBackups.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>A lost key, a wrong image and a broken location are each reported.</summary>
+    static async Task SurviveMistakesAsync(KubeadmHost host)
+    {
+        var status = Block("shadow status");
+        await host.RunAsync("mv /etc/store-backup/key lost");
+        Assert.Contains("does not contain their key", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
+        await host.RunAsync("test ! -e /etc/store-backup/key; mv lost /etc/store-backup/key");
+
+        var mistyped = await host.TryAsync(Start.Replace(" --location", "9 --location", StringComparison.Ordinal));
+        Assert.Contains("returns to its previous settings", mistyped.Error, StringComparison.Ordinal);
+        await host.UntilAsync(status);
+
+        await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); mv $parts ../parts; touch $parts");
+        await host.UntilAsync($"! {status.Trim()} >status && grep 'the backup failed' status");
+        Assert.Contains("the backup failed", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
+        await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); rm $parts; mv ../parts $parts");
+        await host.UntilAsync(status);
     }
 
     /// <summary>The kubelet restarts etcd without data, so the shadow has begun another timeline by then.</summary>
@@ -131,7 +157,7 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         var variables = $"{guide.Variables(host)} DATA={AgedCluster.DataDirectory} POINT='{point}'";
         output.WriteLine(await host.RunAsync($"{variables}\n{Block("snapshot export")}\n{Block("etcdutl snapshot")}"));
         foreach (var step in (string[])["pidof", "previous-", "/readyz"])
-            await host.RunAsync($"{variables}\n{BackupGuide.Block(step)}");
+            await host.RunAsync($"{variables}\n{Block(step)}");
 
         var restored = (await host.RunAsync("kubectl -n shop get configmaps -o name | grep -c tick")).Trim();
         output.WriteLine(

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Store.Commands.Kubeadm;
 using Store.Config;
 using Store.Protocol;
@@ -16,7 +17,7 @@ public sealed class ShadowPodTests : IDisposable
             Directory.CreateDirectory(Path.Combine(root, directory));
         foreach (
             var file in (string[])
-                ["ca.crt", "server.crt", "server.key", "healthcheck-client.crt", "healthcheck-client.key"]
+                ["ca.crt", "ca.key", "server.crt", "server.key", "healthcheck-client.crt", "healthcheck-client.key"]
         )
             File.WriteAllText(Path.Combine(root, "pki", file), "");
         string[] flags =
@@ -73,9 +74,73 @@ public sealed class ShadowPodTests : IDisposable
         ];
         Assert.Superset(expected.ToHashSet(), CommandOf(agent, "agent").ToHashSet());
         Assert.Equal(
-            ["/etc/store-backup/key", $"{root}/backups", $"{root}/pki", null],
+            ["/etc/store-backup/key", $"{root}/backups", $"{root}/pki", "/dev/null", "/dev/null", null],
             Yaml.Parse(agent).Items("spec", "volumes").Select(volume => volume.Text("hostPath", "path"))
         );
+    }
+
+    [Fact]
+    public void A_container_cannot_read_the_keys_that_it_does_not_use()
+    {
+        var pod = Yaml.Parse(Create($"--location={root}/backups").Text);
+
+        var hidden = pod.Items("spec", "containers")
+            .Select(container =>
+                string.Join(
+                    ' ',
+                    container
+                        .Items("volumeMounts")
+                        .Select(mount => Path.GetFileName(mount.Text("mountPath")!))
+                        .Where(name => Path.GetExtension(name) == ".key")
+                )
+            );
+
+        Assert.Equal(["ca.key", "ca.key server.key"], hidden);
+    }
+
+    [Fact]
+    public void Another_key_restarts_the_pod()
+    {
+        string[] options = [$"--location={root}/backups", $"--encryption-key-file={root}/key"];
+        BackupKeyFile.Generate($"{root}/key");
+        var first = Create(options).Id;
+        Assert.Equal(first, Create(options).Id);
+
+        File.Delete($"{root}/key");
+        BackupKeyFile.Generate($"{root}/key");
+
+        Assert.NotEqual(first, Create(options).Id);
+    }
+
+    [Theory]
+    [InlineData("12:00:10", null, null, true, false)]
+    [InlineData("11:59:00", null, null, false, false)]
+    [InlineData("12:00:10", "12:00:05", "Denied", true, false)]
+    [InlineData("12:00:10", "12:00:15", "Denied", false, true)]
+    [InlineData(null, "12:00:15", "Member", false, false)]
+    [InlineData(null, "11:59:00", "Denied", false, false)]
+    public void Backups_are_healthy_only_if_they_are_recent_and_not_failing(
+        string? covered,
+        string? failed,
+        string? cause,
+        bool isHealthy,
+        bool needsAction
+    )
+    {
+        var status = new JsonObject
+        {
+            ["recoverableTo"] = covered is null ? null : $"2027-01-05T{covered}Z",
+            ["lastFailure"] = failed is null
+                ? null
+                : new JsonObject { ["at"] = $"2027-01-05T{failed}Z", ["failure"] = cause },
+        };
+
+        var finding = ShadowHealth.Describe(
+            JsonNode.Parse(status.ToJsonString())!,
+            since: new(2027, 1, 5, 12, 0, 0, TimeSpan.Zero)
+        );
+
+        Assert.Equal((isHealthy, needsAction), (finding.IsHealthy, finding.NeedsAction));
     }
 
     [Theory]
@@ -115,7 +180,7 @@ public sealed class ShadowPodTests : IDisposable
     public void Dispose() => Directory.Delete(root, recursive: true);
 
     ShadowPod Create(params string[] options) =>
-        ShadowPod.Create(
+        ShadowPodBuilder.Build(
             etcd,
             ShadowCommand.ReadRequest(
                 ShadowCommand

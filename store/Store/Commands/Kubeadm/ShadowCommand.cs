@@ -1,15 +1,13 @@
 using System.CommandLine;
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Store.Agent.Targets;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
+using Store.Cli.Output;
 using Store.Commands.Agent;
 using Store.Commands.Migrate;
 using Store.Protocol;
 using Store.Startup;
-using Store.Storage.Files;
 using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Kubeadm;
@@ -22,6 +20,11 @@ static class ShadowCommand
         Run the command as root on one control plane node. It adds a static pod that follows etcd read-only, and
         provides history, undo and the console. With --location, the pod also takes continuous backups. etcd and the
         API server are neither changed nor restarted. To change the settings, run the command again with all of them.
+        """;
+
+    const string StatusDescription = """
+        Check this node's shadow and its backups.
+        The exit code is 1 if the shadow does not follow etcd, or if its backups are failing or overdue.
         """;
 
     const string RemoveDescription = """
@@ -73,9 +76,12 @@ static class ShadowCommand
             KubeadmCommand.KubernetesDirectory,
         ]);
         remove.SetAction(RemoveAsync);
+        var status = new Command("status", StatusDescription) { KubeadmCommand.KubernetesDirectory };
+        status.SetAction(StatusAsync);
         return new("shadow", "Add backups, history and undo to a kubeadm cluster that stays on etcd.")
         {
             start,
+            status,
             remove,
         };
     }
@@ -109,15 +115,35 @@ static class ShadowCommand
         try
         {
             setup = new(new(directory, (etcd, url) => etcd.WithClientFiles(new(new Uri(url))), new(api), progress));
-            await setup.StartAsync(request, () => CreateKey(parsed, progress));
+            await setup.StartAsync(request);
             return 0;
         }
         catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
-            var state = setup?.HasStarted is true
-                ? "etcd is unchanged, and the pod remains: run this command again, or `store kubeadm shadow remove`"
-                : "Nothing was changed";
-            return CommandInvoker.Fail(parsed, KubeadmCommand.Describe(e, state));
+            return CommandInvoker.Fail(parsed, KubeadmCommand.Describe(e, setup?.State ?? ShadowSetup.Unchanged));
+        }
+    }
+
+    static async Task<int> StatusAsync(ParseResult parsed)
+    {
+        var directory = KubeadmCommand.RequireNode(parsed);
+        try
+        {
+            var pod = new ShadowFiles(directory).Pod ?? throw new MigrationException("this node has no shadow");
+            using var health = new ShadowHealth(NodeHost.ReadManifest(directory), pod);
+            var (link, backups) = (await health.DescribeLinkAsync(), await health.DescribeBackupsAsync());
+            TextTable.WriteFields(
+                parsed.InvocationConfiguration.Output,
+                [
+                    ["Shadow:", link.Text],
+                    ["Backups:", backups.Text],
+                ]
+            );
+            return link.IsHealthy && backups.IsHealthy ? 0 : 1;
+        }
+        catch (Exception e) when (MigrationException.IsExpected(e))
+        {
+            return CommandInvoker.Fail(parsed, e.Message);
         }
     }
 
@@ -125,7 +151,7 @@ static class ShadowCommand
     {
         var directory = KubeadmCommand.RequireNode(parsed);
         if (!UserInput.Confirm(parsed, "This deletes the shadow's copy of etcd and its local history. Continue?"))
-            return CommandInvoker.Fail(parsed, "not confirmed. Nothing was changed");
+            return CommandInvoker.Fail(parsed, "not confirmed; in a script, add --yes. Nothing was changed");
         using var exclusive = KubeadmCommand.Lock(directory);
         using var signals = new StopSignals();
         try
@@ -158,7 +184,8 @@ static class ShadowCommand
                 ? throw new ConfigurationException($"{orphan.Name} requires {Location.Name}")
                 : null;
         List<HostMount> mounts = [];
-        if (ObjectStoreOptions.Read(parsed, Location.Name, location) is LocationOptions.LocalDirectory local)
+        var target = ObjectStoreOptions.Read(parsed, Location.Name, location);
+        if (target is LocationOptions.LocalDirectory local)
             location = Mount(Location, new(FullPath(local.Path), IsWritable: true));
         var key = new HostMount(FullPath(parsed.GetRequiredValue(Key)), IsFile: true);
         mounts.Add(key);
@@ -169,7 +196,7 @@ static class ShadowCommand
             .. AgentOptions.Where(parsed.IsSpecified).Select(FlagOf),
         ];
         AgentCommand.Check(flags);
-        return new(flags, mounts);
+        return new(target, key.Path, flags, mounts);
 
         string FlagOf(Option option) =>
             option is not Option<string> text || parsed.GetValue(text) is not { } value ? option.Name
@@ -185,25 +212,6 @@ static class ShadowCommand
             mounts.Add(mount);
             return mount.Path;
         }
-    }
-
-    static void CreateKey(ParseResult parsed, StepReporter progress)
-    {
-        var path = FullPath(parsed.GetRequiredValue(Key));
-        if (parsed.GetValue(Location) is null || File.Exists(path))
-            return;
-        Disk.CreateDirectory(Path.GetDirectoryName(path)!);
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.Write,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
-        using var file = new FileStream(path, options);
-        file.Write(Encoding.ASCII.GetBytes($"{RandomNumberGenerator.GetHexString(64, lowercase: true)}\n"));
-        file.Flush(flushToDisk: true);
-        Disk.SyncDirectory(Path.GetDirectoryName(path)!);
-        progress.Step("key", $"generated {path}; keep a copy outside the cluster, because a restore needs it");
     }
 
     static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));

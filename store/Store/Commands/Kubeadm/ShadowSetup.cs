@@ -1,10 +1,7 @@
 using System.Net;
-using System.Text.Json.Nodes;
-using Store.Agent;
 using Store.Cli.Connections;
 using Store.Commands.Migrate;
 using Store.Commands.Recover;
-using Store.Protocol.Replication;
 using Store.Storage.Files;
 using Store.Telemetry.Logging;
 
@@ -13,6 +10,8 @@ namespace Store.Commands.Kubeadm;
 /// <summary>Starts or removes the shadow of a control plane node. It only reads from etcd and the API server.</summary>
 sealed class ShadowSetup
 {
+    public const string Unchanged = "Nothing was changed";
+
     /// <summary>The space for the shadow's WAL and disk reserve.</summary>
     const long FixedBytes = 1L << 30;
 
@@ -29,36 +28,41 @@ sealed class ShadowSetup
         files = new(host.KubernetesDirectory);
     }
 
-    /// <summary>Whether <see cref="StartAsync"/> has changed the node.</summary>
-    public bool HasStarted { get; private set; }
+    /// <summary>Describes the node after <see cref="StartAsync"/> has failed.</summary>
+    public string State { get; private set; } = Unchanged;
 
     /// <summary>Starts or reconfigures the shadow, and waits until it has a verified copy and a backup.</summary>
-    /// <param name="prepare">Creates the agent's files once the checks have passed.</param>
-    public async Task StartAsync(ShadowRequest request, Action prepare)
+    public async Task StartAsync(ShadowRequest request)
     {
-        progress.Step("preflight", "checking etcd, the kubelet, the ports and the disk space");
-        var pod = ShadowPod.Create(etcd, request);
-        if (await CheckAsync(request, pod) is [_, ..] problems)
+        progress.Step("preflight", "checking etcd, the kubelet, the ports, the disk space and the backups");
+        if (await CheckAsync(request, ShadowPodBuilder.Build(etcd, request)) is [_, ..] problems)
             throw new MigrationException(string.Join("; ", problems));
-        prepare();
+        if (request.Agent?.KeyFile is { } key && !File.Exists(key))
+        {
+            BackupKeyFile.Generate(key);
+            progress.Step("key", $"generated {key}; keep a copy outside the cluster, because a restore needs it");
+        }
         WarnAboutBackups(request.Agent);
-        progress.Step("start", $"starting the static pod {ShadowPod.Name}");
-        HasStarted = true;
-        files.Write(pod);
-        await progress.WaitAsync(
-            $"the kubelet to start the pod (see the kubelet's log and {NodeContext.LogsOf(ShadowPod.Name)})",
-            () => host.ControlPlane.IsRunningAsync(pod, etcd),
-            NodeContext.PodTimeout
-        );
-        progress.Step("copy", "copying etcd, and comparing all keys with it");
-        using var shadow = new Datastore(host.Credentials(etcd, KubeadmShadow.ClientUrl));
-        await progress.WaitAsync("the copy", () => FindObstacleAsync(shadow, pod), Timeout.InfiniteTimeSpan);
-        if (request.Agent is not null)
-            await WaitForBackupAsync(request.MetricsAddress, pod);
+        var (previous, pod) = (files.Pod, ShadowPodBuilder.Build(etcd, request));
+        var isChanged = previous?.Text != pod.Text;
+        var fallback = isChanged && previous is not null && await FollowsEtcdAsync(previous) ? previous : null;
         progress.Step(
-            "done",
-            "the shadow follows etcd; try `store standby status`, `store history` or `store console`"
+            "start",
+            isChanged ? $"starting the static pod {ShadowPod.Name}" : "the pod's settings are unchanged"
         );
+        State = "etcd is unchanged, and the pod remains: run this command again, or `store kubeadm shadow remove`";
+        files.Write(pod);
+        try
+        {
+            await WaitUntilHealthyAsync(pod);
+        }
+        catch (MigrationException) when (fallback is not null)
+        {
+            files.Write(fallback);
+            State = "The shadow returns to its previous settings; check it with `store kubeadm shadow status`";
+            throw;
+        }
+        progress.Step("done", "the shadow follows etcd; try `store kubeadm shadow status` or `store console`");
     }
 
     /// <param name="directory">The shadow's directory, in case <c>kubeadm reset</c> has removed the pod.</param>
@@ -99,6 +103,7 @@ sealed class ShadowSetup
                 ? CheckChange(current, pod)
                 : CheckDisk(request.Directory, (await local.StatusAsync()).DbSize),
             CheckPorts(request, files.Pod),
+            request.Agent is { } agent ? await BackupKeyFile.CheckAsync(agent, progress.Stopping) : null,
         ];
         return [.. problems.OfType<string>()];
     }
@@ -116,10 +121,10 @@ sealed class ShadowSetup
             needed.AddRange(
                 new(IPAddress.Loopback, new Uri(KubeadmShadow.ClientUrl).Port),
                 new(IPAddress.Loopback, ShadowPod.PeerPort),
-                new(Reachable(request.MetricsAddress), ShadowPod.MetricsPort)
+                new(ShadowHealth.Reachable(request.MetricsAddress), ShadowPod.MetricsPort)
             );
         if (request.Agent is not null && current?.HasAgent is not true)
-            needed.Add(new(Reachable(request.MetricsAddress), ShadowPod.AgentPort));
+            needed.Add(new(ShadowHealth.Reachable(request.MetricsAddress), ShadowPod.AgentPort));
         return needed.Find(address => TcpProbe.Accepts($"http://{address}")) is { } used
             ? $"the shadow needs port {used.Port}, which is in use; find the process with `ss -ltnp`"
             : null;
@@ -149,59 +154,41 @@ sealed class ShadowSetup
             progress.Warn($"{location} is on etcd's disk, so the backups can fill that disk and are lost with it");
     }
 
-    async Task<string?> FindObstacleAsync(Datastore shadow, ShadowPod pod)
+    async Task<bool> FollowsEtcdAsync(ShadowPod pod)
     {
-        await host.ControlPlane.IsRunningAsync(pod, etcd);
-        return await shadow.LinkAsync() switch
-        {
-            null => "the shadow is starting",
-            { Link.Divergence: { } problem } => throw new MigrationException(problem.Message),
-            { Progress.Problem: { Reason: ProblemReason.SourceUnreachable or ProblemReason.SourceNotReady } delay } =>
-                delay.Message,
-            { Progress.Problem: { } problem } => throw new MigrationException(problem.Message),
-            { Progress: { TotalBytes: > 0 } copy } => $"{ByteSize.FormatBinary(copy.CopiedBytes)} copied",
-            { Link.Verification: null } => "the keys are being compared",
-            _ => null,
-        };
+        using var health = new ShadowHealth(etcd, pod);
+        return (await health.DescribeLinkAsync()).IsHealthy;
     }
 
-    async Task WaitForBackupAsync(IPAddress address, ShadowPod pod)
+    async Task WaitUntilHealthyAsync(ShadowPod pod)
     {
-        progress.Step("backup", "waiting for the first backup");
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        var url = new Uri($"http://{new IPEndPoint(Reachable(address), ShadowPod.AgentPort)}/status");
         await progress.WaitAsync(
-            "the backup",
-            async () =>
-            {
-                await host.ControlPlane.IsRunningAsync(pod, etcd);
-                var status = await ReadAsync(http, url);
-                if (status["recoverableTo"] is not null)
-                    return true;
-                // The member rejects the agent until it has its copy.
-                return
-                    status["lastFailure"] is { } failure && (string?)failure["failure"] != nameof(BackupFailure.Member)
-                    ? throw new MigrationException($"the backup failed: {failure["message"]}")
-                    : false;
-            },
-            Timeout.InfiniteTimeSpan
+            $"the kubelet to start the pod (see the kubelet's log and {NodeContext.LogsOf(ShadowPod.Name)})",
+            () => host.ControlPlane.IsRunningAsync(pod, etcd),
+            NodeContext.PodTimeout
         );
-    }
+        using var health = new ShadowHealth(etcd, pod);
+        progress.Step("copy", "waiting for a verified copy of etcd");
+        await WaitAsync("the shadow", health.DescribeLinkAsync);
+        if (!pod.HasAgent)
+            return;
+        progress.Step("backup", "waiting for a backup");
+        var now = DateTimeOffset.UtcNow;
+        await WaitAsync("the agent", () => health.DescribeBackupsAsync(now));
 
-    async Task<JsonNode> ReadAsync(HttpClient http, Uri url)
-    {
-        try
-        {
-            return JsonNode.Parse(await http.GetStringAsync(url, progress.Stopping))!;
-        }
-        catch (HttpRequestException e)
-        {
-            throw new RequestFailedException($"the agent does not respond: {e.Message}");
-        }
+        // A large database takes a long time to copy.
+        Task WaitAsync(string subject, Func<Task<ShadowHealth.Finding>> describe) =>
+            progress.WaitAsync(
+                subject,
+                async () =>
+                {
+                    await host.ControlPlane.IsRunningAsync(pod, etcd);
+                    var (text, isHealthy, needsAction) = await describe();
+                    return needsAction ? throw new MigrationException(text)
+                        : isHealthy ? null
+                        : text;
+                },
+                Timeout.InfiniteTimeSpan
+            );
     }
-
-    static IPAddress Reachable(IPAddress listening) =>
-        listening.Equals(IPAddress.Any) ? IPAddress.Loopback
-        : listening.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
-        : listening;
 }

@@ -1,0 +1,101 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Store.Agent;
+using Store.Cli.Connections;
+using Store.Protocol;
+using Store.Protocol.Replication;
+using Store.Telemetry.Logging;
+
+namespace Store.Commands.Kubeadm;
+
+/// <summary>Checks the shadow of a node and its backups. It needs neither etcd nor the API server.</summary>
+sealed class ShadowHealth(EtcdManifest etcd, ShadowPod pod) : IDisposable
+{
+    /// <summary>The thresholds of the alerts.</summary>
+    static readonly TimeSpan MaxLag = TimeSpan.FromMinutes(1),
+        MaxBackupAge = TimeSpan.FromMinutes(5);
+
+    readonly Datastore shadow = new(etcd.WithClientFiles(new(new Uri(KubeadmShadow.ClientUrl))));
+    readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false })
+    {
+        Timeout = NodeContext.ResponseTimeout,
+    };
+
+    /// <summary>Returns the address at which this node reaches a listener.</summary>
+    public static IPAddress Reachable(IPAddress listening) =>
+        listening.Equals(IPAddress.Any) ? IPAddress.Loopback
+        : listening.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+        : listening;
+
+    public Task<Finding> DescribeLinkAsync() => DescribeAsync(async () => Describe(await shadow.LinkAsync()));
+
+    /// <param name="since">The time that the backups must cover. Earlier failures are ignored.</param>
+    public Task<Finding> DescribeBackupsAsync(DateTimeOffset? since = null) =>
+        DescribeAsync(async () =>
+            pod.AgentUrl is { } url
+                ? Describe(await ReadStatusAsync(new(url)), since ?? DateTimeOffset.UtcNow - MaxBackupAge)
+                : new Finding("none, because the shadow was started without --location", IsHealthy: true)
+        );
+
+    public void Dispose()
+    {
+        shadow.Dispose();
+        http.Dispose();
+    }
+
+    internal static Finding Describe(LinkStatus? link) =>
+        link switch
+        {
+            null => new("starting"),
+            { Link.Divergence: { } problem } => new(problem.Message, NeedsAction: true),
+            { Progress.Problem: { } problem } => new(
+                problem.Message,
+                NeedsAction: problem.Reason is not (ProblemReason.SourceUnreachable or ProblemReason.SourceNotReady)
+            ),
+            { Progress: { TotalBytes: > 0 } copy } => new($"copied {ByteSize.FormatBinary(copy.CopiedBytes)} of etcd"),
+            { Link.Verification: null } => new("comparing its keys with etcd's"),
+            _ => new(
+                $"{link.LagMs / 1000.0:0.0} s behind etcd at revision {link.Progress.Revision}, and verified through"
+                    + $" revision {link.Link.Verification.Revision}",
+                IsHealthy: link.LagMs < MaxLag.TotalMilliseconds
+            ),
+        };
+
+    /// <summary>The status keeps the last failure after a later success.</summary>
+    internal static Finding Describe(JsonNode agent, DateTimeOffset since)
+    {
+        var covered = (DateTimeOffset?)agent["recoverableTo"];
+        var failure = agent["lastFailure"];
+        if ((DateTimeOffset?)failure?["at"] is { } failed && failed > since && !(covered > failed))
+            // The member rejects the agent until it has its copy.
+            return new(
+                $"the backup failed: {failure!["message"]}",
+                NeedsAction: (string?)failure["failure"] != nameof(BackupFailure.Member)
+            );
+        return covered is { } time
+            ? new($"recoverable to {time.UtcDateTime:s}Z from {agent["location"]}", IsHealthy: time > since)
+            : new("no backup has completed yet");
+    }
+
+    static async Task<Finding> DescribeAsync(Func<Task<Finding>> describe)
+    {
+        try
+        {
+            var finding = await describe();
+            return finding with { Text = ControlCharacters.Escape(finding.Text) };
+        }
+        catch (Exception e) when (e is RequestFailedException or HttpRequestException or TaskCanceledException)
+        {
+            return new($"no response ({e.Message}); see {NodeContext.LogsOf(ShadowPod.Name)}");
+        }
+    }
+
+    async Task<JsonNode> ReadStatusAsync(Uri listening)
+    {
+        var address = new IPEndPoint(Reachable(IPAddress.Parse(listening.DnsSafeHost)), listening.Port);
+        return JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{address}/status")))!;
+    }
+
+    /// <param name="NeedsAction">Whether waiting does not help.</param>
+    public sealed record Finding(string Text, bool IsHealthy = false, bool NeedsAction = false);
+}
