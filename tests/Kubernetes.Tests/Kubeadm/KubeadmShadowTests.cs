@@ -9,7 +9,7 @@ namespace Kubernetes.Tests;
 public sealed class KubeadmShadowTests(ITestOutputHelper output)
 {
     const string Pin = "kubectl -n shop get secret bank -o jsonpath={.data.pin} | base64 -d",
-        Files = "find /etc/kubernetes /var/lib /opt /usr/local/bin /mnt -maxdepth 2 -path '*store*'",
+        Files = "find /etc/kubernetes /var/lib /opt /usr/local/bin /mnt -maxdepth 2 -name 'store*'",
         Images = "ctr -n k8s.io images list --quiet",
         Servers = "pidof etcd kube-apiserver",
         Mirror = "kubectl -n kube-system get pods -l component=store-shadow -o name";
