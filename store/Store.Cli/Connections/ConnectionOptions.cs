@@ -16,7 +16,7 @@ public static class ConnectionOptions
     static readonly Option<string> EndpointList = Value(
         "--endpoints",
         "URLS",
-        $"Comma-separated client URLs (default: {DefaultEndpoint}, with kubeadm's certificates if they exist)."
+        $"Comma-separated client URLs (default: {DefaultEndpoint}; on kubeadm, with its certificates and its shadow)."
     );
     static readonly Option<bool> InsecureTransport = Switch(
         "--insecure-transport",

@@ -9,11 +9,16 @@ namespace Store.Cli.Standby;
 /// <summary>Implements <c>store standby status</c>.</summary>
 static class StatusCommand
 {
+    static readonly Option<bool> Check = new("--check")
+    {
+        Description = "Exit with 1 if the cluster has no complete copy of the data, or its link has a problem.",
+    };
+
     public static Command Create() =>
         new Command(
             "status",
             "Show the cluster's role, the replication lag, the readiness for promotion and any problem."
-        ).WithStandbyAction(RunAsync);
+        ).WithStandbyAction(RunAsync, Check);
 
     static async Task<int> RunAsync(StandbyInvocation run)
     {
@@ -22,7 +27,12 @@ static class StatusCommand
             run.WriteJson(status);
         else
             TextTable.WriteFields(run.Out, Fields(status));
-        return 0;
+        var isFailing =
+            status.Cluster
+            is { Link.Stage: LinkStage.Copying }
+                or { Link.Divergence: not null }
+                or { Progress.Problem: not null };
+        return isFailing && run.Has(Check) ? 1 : 0;
     }
 
     static string[][] Fields(ReplicationStatus status) =>

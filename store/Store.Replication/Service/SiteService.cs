@@ -42,7 +42,7 @@ public sealed class SiteService(
         if (view.Replication.Role == ClusterRole.Primary)
             return links.Describe();
         if (view.Replication.Cluster is { IsShadow: true })
-            return await new ShadowRequests(links, view, target.Capacity).PromoteAsync(request, call);
+            return await new ShadowRequests(links, view, target.Capacity).PromoteAsync(request, sources.Shadow, call);
         if (sources.Sites is null)
             return Rejected(
                 "this member cannot check the other sites; start it with --sites, even if they are lost. For an"

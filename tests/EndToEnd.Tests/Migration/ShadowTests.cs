@@ -27,6 +27,7 @@ public sealed class ShadowTests
         await shadow.StartAsync();
         shadow.Etcd[0].Kill();
         await shadow.UntilProblemAsync(ProblemReason.SourceUnreachable);
+        Assert.Equal(1, (await shadow.RunAsync("standby status --check")).ExitCode);
         Assert.Equal(last, (await ReadAsync(shadow.Member)).Header.Revision);
         shadow.StartEtcd(shadow.Etcd[0]);
         await shadow.Etcd.WaitUntilReadyAsync(Token);
@@ -278,7 +279,9 @@ public sealed class ShadowTests
         await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod with uid-1");
         await shadow.StartAsync();
 
+        Assert.Contains("backs the Kubernetes cluster", (await shadow.RunAsync("standby promote --dry-run")).Error);
         Assert.Contains("backs the Kubernetes cluster", (await shadow.RunAsync("standby promote")).Error);
+        (await shadow.RunAsync("standby status --check")).Succeeded();
 
         await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod of another cluster");
         await shadow.UntilAsync(status => status.Cluster.Link.Intent == LinkIntent.Follow);

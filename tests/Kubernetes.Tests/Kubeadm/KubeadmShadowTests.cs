@@ -156,6 +156,9 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         var point = $"--at {DateTimeOffset.FromUnixTimeMilliseconds(second):s}Z --backup-set {set}";
         var variables = $"{guide.Variables(host)} DATA={AgedCluster.DataDirectory} POINT='{point}'";
         output.WriteLine(await host.RunAsync($"{variables}\n{Block("snapshot export")}\n{Block("etcdutl snapshot")}"));
+        await host.RunAsync("mv /etc/kubernetes/manifests/etcd.yaml .");
+        await host.UntilAsync($"! {Block("shadow status").Trim()} >status && grep 'recoverable from' status");
+        await host.RunAsync("mv etcd.yaml /etc/kubernetes/manifests");
         foreach (var step in (string[])["pidof", "previous-", "/readyz"])
             await host.RunAsync($"{variables}\n{Block(step)}");
 

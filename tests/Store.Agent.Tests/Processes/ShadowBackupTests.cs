@@ -57,10 +57,10 @@ public sealed class ShadowBackupTests : IDisposable
         await shadow.RestoreEtcdAsync(snapshot: null);
         await RequireTimelinesAsync(2);
         var file = Path.Combine(directory.FullName, "export.db");
-        Assert.Contains(
-            "--backup-set",
-            Shell.Run(Binaries.Store, "snapshot", "export", file, $"--location={Location}").Error
-        );
+        var future = $"--at={DateTime.UtcNow.AddHours(2):s}Z";
+        var ambiguous = Shell.Run(Binaries.Store, "snapshot", "export", file, $"--location={Location}", future).Error;
+        Assert.Contains("--backup-set", ambiguous);
+        Assert.Contains("--at is in the future", ambiguous);
         Shell
             .Run(
                 Binaries.Store,

@@ -24,8 +24,8 @@ spec:
       image: {{ .Values.tests.image | quote }}
       imagePullPolicy: IfNotPresent
       {{- if $spec.shadow }}
-      {{- /* A shadow rejects the read of `endpoint health`. This changes nothing, and passes if it follows etcd. */}}
-      command: [store, standby, promote, --dry-run, --command-timeout=30s]
+      {{- /* A shadow rejects the read of `endpoint health`. */}}
+      command: [store, standby, status, --check, --command-timeout=30s]
       {{- else }}
       command: [etcdctl, endpoint, health, --command-timeout=30s]
       {{- end }}

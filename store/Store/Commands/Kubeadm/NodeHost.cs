@@ -16,10 +16,8 @@ sealed record NodeHost(
     /// <summary>The <see cref="MigrationPlan.Timestamp"/> of a plan that starts now.</summary>
     public static string Now => DateTime.UtcNow.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
 
-    public EtcdManifest ReadManifest() => ReadManifest(KubernetesDirectory);
-
-    public static EtcdManifest ReadManifest(string kubernetesDirectory) =>
-        NodeFiles.ManifestPath(kubernetesDirectory, NodeFiles.EtcdPod) is var path && File.Exists(path)
+    public EtcdManifest ReadManifest() =>
+        NodeFiles.ManifestPath(KubernetesDirectory, NodeFiles.EtcdPod) is var path && File.Exists(path)
             ? new EtcdManifest(File.ReadAllText(path))
             : throw new MigrationException(
                 $"{path} does not exist; run this command on a kubeadm control plane node, or migrate external etcd"

@@ -130,7 +130,7 @@ static class ShadowCommand
         try
         {
             var pod = new ShadowFiles(directory).Pod ?? throw new MigrationException("this node has no shadow");
-            using var health = new ShadowHealth(NodeHost.ReadManifest(directory), pod);
+            using var health = new ShadowHealth(pod);
             var (link, backups) = (await health.DescribeLinkAsync(), await health.DescribeBackupsAsync());
             TextTable.WriteFields(
                 parsed.InvocationConfiguration.Output,

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Store.Agent;
-using Store.Cli.Connections;
 using Store.Protocol;
 using Store.Protocol.Replication;
 using Store.Telemetry.Logging;
@@ -9,13 +8,13 @@ using Store.Telemetry.Logging;
 namespace Store.Commands.Kubeadm;
 
 /// <summary>Checks the shadow of a node and its backups. It needs neither etcd nor the API server.</summary>
-sealed class ShadowHealth(EtcdManifest etcd, ShadowPod pod) : IDisposable
+sealed class ShadowHealth(ShadowPod pod) : IDisposable
 {
     /// <summary>The thresholds of the alerts.</summary>
     static readonly TimeSpan MaxLag = TimeSpan.FromMinutes(1),
         MaxBackupAge = TimeSpan.FromMinutes(5);
 
-    readonly Datastore shadow = new(etcd.WithClientFiles(new(new Uri(KubeadmShadow.ClientUrl))));
+    readonly Datastore shadow = new(pod.Credentials);
     readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false })
     {
         Timeout = NodeContext.ResponseTimeout,
@@ -72,9 +71,13 @@ sealed class ShadowHealth(EtcdManifest etcd, ShadowPod pod) : IDisposable
                 $"the backup failed: {failure!["message"]}",
                 NeedsAction: (string?)failure["failure"] != nameof(BackupFailure.Member)
             );
+        var oldest = (DateTimeOffset?)agent["recoverableFrom"];
         return covered is { } time
-            ? new($"recoverable to {time.UtcDateTime:s}Z from {agent["location"]}", IsHealthy: time > since)
-            : new("no backup has completed yet");
+            ? new(
+                $"recoverable from {oldest?.UtcDateTime:s}Z to {time.UtcDateTime:s}Z" + $" in {agent["location"]}",
+                IsHealthy: time > since
+            )
+            : new("the location has no backup of the current timeline");
     }
 
     static async Task<Finding> DescribeAsync(Func<Task<Finding>> describe)

@@ -1,4 +1,5 @@
 using Store.Cli.Connections;
+using Store.Client;
 using Store.Commands.Migrate;
 using YamlDotNet.RepresentationModel;
 
@@ -27,6 +28,15 @@ sealed class ShadowPod(string text)
 
     /// <summary>The URL on which the agent serves its status, or <c>null</c> if the pod has no agent.</summary>
     public string? AgentUrl => FlagOf(Agent, "listen-metrics-urls");
+
+    /// <summary>The settings for a connection to the shadow, which admits its own certificate for etcd.</summary>
+    public MemberOptions Credentials =>
+        new(new Uri(KubeadmShadow.ClientUrl))
+        {
+            CAFile = FlagOf(Member, "shadow-cacert"),
+            CertFile = FlagOf(Member, "shadow-cert"),
+            KeyFile = FlagOf(Member, "shadow-key"),
+        };
 
     /// <summary>The subdirectory makes it safe to delete the data, whichever directory the user has named.</summary>
     public static string DataDirectoryIn(string directory) => Path.Combine(directory, "shadow");

@@ -154,9 +154,9 @@ sealed class ShadowSetup
             progress.Warn($"{location} is on etcd's disk, so the backups can fill that disk and are lost with it");
     }
 
-    async Task<bool> FollowsEtcdAsync(ShadowPod pod)
+    static async Task<bool> FollowsEtcdAsync(ShadowPod pod)
     {
-        using var health = new ShadowHealth(etcd, pod);
+        using var health = new ShadowHealth(pod);
         return (await health.DescribeLinkAsync()).IsHealthy;
     }
 
@@ -167,7 +167,7 @@ sealed class ShadowSetup
             () => host.ControlPlane.IsRunningAsync(pod, etcd),
             NodeContext.PodTimeout
         );
-        using var health = new ShadowHealth(etcd, pod);
+        using var health = new ShadowHealth(pod);
         progress.Step("copy", "waiting for a verified copy of etcd");
         await WaitAsync("the shadow", health.DescribeLinkAsync);
         if (!pod.HasAgent)

@@ -74,7 +74,14 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             throw new ConfigurationException($"specify either {Cluster.Name} or {ClusterName.Name}, not both");
         if (parsed.GetValue(Existing) is not (null or "restore" or "fail"))
             throw new ConfigurationException($"{Existing.Name} must be restore or fail");
-        return new(parsed, ObjectStoreOptions.Read(parsed, Location.Name, location), TargetOf(parsed));
+        var target = TargetOf(parsed);
+        // A wrong time zone is the likely cause, and the latest state includes what the user wants to undo.
+        if (target is RecoveryTarget.Time(var time) && time > DateTimeOffset.UtcNow.AddMinutes(1))
+            parsed.InvocationConfiguration.Error.WriteLine(
+                $"warning: {At.Name} is in the future, so it selects the latest state; the current time is"
+                    + $" {DateTime.UtcNow:s}Z"
+            );
+        return new(parsed, ObjectStoreOptions.Read(parsed, Location.Name, location), target);
     }
 
     /// <summary>Whether the command only checks for existing backups, and never changes the data directory.</summary>
