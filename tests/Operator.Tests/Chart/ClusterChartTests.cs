@@ -41,7 +41,7 @@ public sealed partial class ClusterChartTests
     public async Task The_test_pod_of_a_shadow_needs_no_linearizable_read()
     {
         var pod = (await RenderAsync("spec: {shadow: {endpoints: ['https://etcd:2379']} }")).OfKind("Pod");
-        Assert.Contains("--dry-run", $"{pod["spec"]!["containers"]![0]!["command"]}", StringComparison.Ordinal);
+        Assert.Contains("--check", $"{pod["spec"]!["containers"]![0]!["command"]}", StringComparison.Ordinal);
     }
 
     [Fact]
