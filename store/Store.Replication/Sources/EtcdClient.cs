@@ -145,12 +145,17 @@ public sealed class EtcdClient(IReadOnlyList<MemberClient> clients) : IDisposabl
     /// <summary>
     /// Returns the IDs of all leases. A member lists them locally, so it is brought up to date first.
     /// </summary>
-    internal async Task<List<long>> LeasesAsync(CancellationToken cancellationToken)
+    /// <param name="revision">A revision that is recent enough, or <c>null</c> if the list must be current.</param>
+    internal async Task<List<long>> LeasesAsync(long? revision, CancellationToken cancellationToken)
     {
         var response = await members.CallAsync(
             async (channel, call) =>
             {
-                await new KV.KVClient(channel).RangeAsync(new() { Key = Zero, CountOnly = true }, call);
+                var kv = new KV.KVClient(channel);
+                var read = new RangeRequest { Key = Zero, CountOnly = true };
+                var local = new RangeRequest(read) { Serializable = true };
+                if (revision is null || (await kv.RangeAsync(local, call)).Header.Revision < revision)
+                    await kv.RangeAsync(read, call);
                 return await new Lease.LeaseClient(channel).LeaseLeasesAsync(new(), call);
             },
             RequestTimeout,

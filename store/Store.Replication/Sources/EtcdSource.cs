@@ -135,8 +135,15 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
     public async Task<PullResponse?> PullAsync(PullRequest request, CancellationToken cancellationToken)
     {
         // The leases are listed first, so that the changes include the deletion of a missing lease's keys.
-        var listed = request.WithMetadata ? await etcd.LeasesAsync(cancellationToken) : null;
-        var latest = await RevisionAsync(request.Identity, cancellationToken);
+        var listed = request.WithMetadata
+            ? await etcd.LeasesAsync(isFenced ? null : request.AfterRevision, cancellationToken)
+            : null;
+        // Each linearizable read waits for any stall of etcd, so these two are sent together.
+        var revision = RevisionAsync(request.Identity, cancellationToken);
+        var hasHistory =
+            IsWhole && request.WithMetadata ? IsReadableAsync(compacted, cancellationToken) : Task.FromResult(true);
+        await Task.WhenAll(revision, hasHistory);
+        var latest = await revision;
         if (latest < request.AfterRevision)
             return Interrupt($"etcd went back to revision {latest}");
         if (await watch.ReadAsync(request.AfterRevision, latest, cancellationToken) is not { } read)
@@ -157,8 +164,10 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
         await AddLeasesAsync(response, read.Leases, isCurrent ? listed : null, cancellationToken);
         if (IsWhole)
             await AddUsersAsync(response, request.AuthVersion, cancellationToken);
-        if (IsWhole && request.WithMetadata)
-            await AddCompactionAsync(response.Batch, Math.Min(latest, read.Revision), cancellationToken);
+        if (!await hasHistory)
+            await FindCompactionAsync(Math.Min(latest, read.Revision), cancellationToken);
+        if (IsWhole && request.WithMetadata && compacted > Revision.Initial.Value)
+            response.Batch.CompactionPoints.Add(new RevisionSegment { Revision = compacted });
         return response;
     }
 
@@ -267,13 +276,6 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
             leases.Reset(batch.Leases);
     }
 
-    async Task AddCompactionAsync(ChangeBatch batch, long latest, CancellationToken cancellationToken)
-    {
-        await FindCompactionAsync(latest, cancellationToken);
-        if (compacted > Revision.Initial.Value)
-            batch.CompactionPoints.Add(new RevisionSegment { Revision = compacted });
-    }
-
     /// <summary>
     /// No cheap call returns etcd's compaction point, so a binary search finds the oldest revision that can be read.
     /// </summary>
@@ -281,17 +283,22 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
     {
         for (var (probe, readable) = (compacted, latest); compacted < readable; probe = (compacted + readable) / 2)
         {
-            var range = new RangeRequest
-            {
-                Key = EtcdClient.Zero,
-                CountOnly = true,
-                Revision = probe,
-            };
-            if (await etcd.TryRangeAsync(range, cancellationToken) is null)
-                compacted = probe + 1;
-            else
+            if (await IsReadableAsync(probe, cancellationToken))
                 readable = probe;
+            else
+                compacted = probe + 1;
         }
+    }
+
+    async Task<bool> IsReadableAsync(long revision, CancellationToken cancellationToken)
+    {
+        var range = new RangeRequest
+        {
+            Key = EtcdClient.Zero,
+            CountOnly = true,
+            Revision = revision,
+        };
+        return await etcd.TryRangeAsync(range, cancellationToken) is not null;
     }
 
     PullResponse? Interrupt(string reason)

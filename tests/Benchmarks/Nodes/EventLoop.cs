@@ -8,7 +8,7 @@ namespace Benchmarks;
 /// The thread that sends all writes and receives all events of a modeled cluster. A full gRPC client would take more
 /// CPU time than the members. Only <see cref="InvokeAsync"/> may be called from other threads.
 /// </summary>
-sealed class EventLoop(LoopbackCluster cluster, CancellationToken stop)
+sealed class EventLoop(LoopbackCluster cluster, IReadOnlyList<MemberProcess> endpoints, CancellationToken stop)
 {
     readonly ConcurrentQueue<Action> posted = new();
     readonly Dictionary<Http2Connection, Action> lossHandlers = [];
@@ -59,7 +59,7 @@ sealed class EventLoop(LoopbackCluster cluster, CancellationToken stop)
                 await Task.Delay(delay, stop);
                 try
                 {
-                    var address = new IPEndPoint(IPAddress.Loopback, cluster[member].ClientPort);
+                    var address = new IPEndPoint(IPAddress.Loopback, endpoints[member].ClientPort);
                     var connection = new Http2Connection(address, path, handler, certificates: cluster.Certificates);
                     posted.Enqueue(() =>
                     {

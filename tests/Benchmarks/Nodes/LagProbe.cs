@@ -1,25 +1,30 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Google.Protobuf;
+using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 
 namespace Benchmarks;
 
 /// <summary>Writes to etcd ten times per second, and measures when each write reaches its shadow.</summary>
-/// <param name="shadow">The shadow, or <c>null</c> to send only the writes.</param>
-sealed class LagProbe(MemberProcess etcd, MemberProcess? shadow)
+/// <param name="source">The member of etcd that the shadow follows.</param>
+sealed class LagProbe(MemberProcess leader, MemberProcess source, MemberProcess shadow)
 {
     static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(100),
         PollInterval = TimeSpan.FromMilliseconds(25);
 
-    readonly PriorityQueue<long, long> acknowledged = new();
-    readonly Lock gate = new();
+    static readonly ByteString Key = ByteString.CopyFromUtf8("lag");
+
+    readonly ConcurrentDictionary<long, long> toShadow = [],
+        toWatch = [];
+    long watchedRevision;
 
     /// <summary>From etcd's response to the first poll that found the revision, so it includes the polling.</summary>
     public Histogram Lag { get; } = new();
 
-    /// <summary>The lag in the shadow's status, which also includes the time that etcd takes to respond.</summary>
-    public Histogram Reported { get; } = new();
+    /// <summary>The same for a watch of one key on the source, which no client of that member can outrun.</summary>
+    public Histogram WatchLag { get; } = new();
 
     public static async Task<LinkStatus?> LinkAsync(MemberProcess shadow, CancellationToken stop) =>
         (
@@ -31,32 +36,47 @@ sealed class LagProbe(MemberProcess etcd, MemberProcess? shadow)
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var polling = shadow is null ? Task.CompletedTask : PollAsync(shadow, stop);
+        var observing = Task.WhenAny(
+            WatchAsync(stop),
+            PollAsync(toWatch, WatchLag, () => Task.FromResult(Volatile.Read(ref watchedRevision)), stop),
+            PollAsync(toShadow, Lag, async () => (await LinkAsync(shadow, stop))!.Progress.Revision, stop)
+        );
         using var timer = new PeriodicTimer(WriteInterval);
         // The writes overlap, so that a stall does not reduce the number of samples that it affects.
-        while (!polling.IsFaulted && await timer.WaitForNextTickAsync(stop))
+        while (!observing.IsCompleted && await timer.WaitForNextTickAsync(stop))
             _ = WriteAsync(stop);
-        await polling;
+        await await observing;
     }
 
-    async Task WriteAsync(CancellationToken stop)
-    {
-        var request = new PutRequest { Key = ByteString.CopyFromUtf8("lag") };
-        var response = await new KV.KVClient(etcd.Channel).PutAsync(request, cancellationToken: stop);
-        lock (gate)
-            acknowledged.Enqueue(Stopwatch.GetTimestamp(), response.Header.Revision);
-    }
-
-    async Task PollAsync(MemberProcess member, CancellationToken stop)
+    static async Task PollAsync(
+        ConcurrentDictionary<long, long> acknowledged,
+        Histogram lag,
+        Func<Task<long>> readRevision,
+        CancellationToken stop
+    )
     {
         using var timer = new PeriodicTimer(PollInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            var link = (await LinkAsync(member, stop))!;
-            Reported.Record(link.LagMs * 1_000_000);
-            lock (gate)
-                while (acknowledged.TryPeek(out _, out var revision) && revision <= link.Progress.Revision)
-                    Lag.Record(Histogram.NanosecondsSince(acknowledged.Dequeue()));
+            var reached = await readRevision();
+            foreach (var revision in acknowledged.Keys)
+                if (revision <= reached && acknowledged.TryRemove(revision, out var timestamp))
+                    lag.Record(Histogram.NanosecondsSince(timestamp));
         }
+    }
+
+    async Task WriteAsync(CancellationToken stop)
+    {
+        var response = await new KV.KVClient(leader.Channel).PutAsync(new() { Key = Key }, cancellationToken: stop);
+        toShadow[response.Header.Revision] = toWatch[response.Header.Revision] = Stopwatch.GetTimestamp();
+    }
+
+    async Task WatchAsync(CancellationToken stop)
+    {
+        using var watch = new Watch.WatchClient(source.Channel).Watch(cancellationToken: stop);
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key } }, stop);
+        await foreach (var response in watch.ResponseStream.ReadAllAsync(stop))
+            if (response.Events is [.., var latest])
+                Volatile.Write(ref watchedRevision, latest.Kv.ModRevision);
     }
 }

@@ -8,7 +8,7 @@ namespace Benchmarks;
 /// Speaks to the members as one API server does. For each resource type, it connects, lists and then watches. Once per
 /// second, it reads the revision and requests the progress of each busy watch, as for a consistent list.
 /// </summary>
-sealed class ModeledApiServer(NodeLoad load, LoopbackCluster cluster, int number)
+sealed class ModeledApiServer(NodeLoad load, IReadOnlyList<MemberProcess> endpoints, int number)
 {
     /// <summary>The number of other resource types, whose watches are idle.</summary>
     const int QuietResources = 60;
@@ -109,7 +109,7 @@ sealed class ModeledApiServer(NodeLoad load, LoopbackCluster cluster, int number
         {
             try
             {
-                if (!await call(cluster[turn++ % NodeLoad.Members]))
+                if (!await call(endpoints[turn++ % NodeLoad.Members]))
                     return;
             }
             catch (Exception e) when (e is RpcException or OperationCanceledException)

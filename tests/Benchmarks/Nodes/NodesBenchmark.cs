@@ -50,7 +50,7 @@ static class NodesBenchmark
         await using var target = new Target(contender, NodeLoad.Members, options, flags);
         await target.StartAsync(stop);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var run = new NodesRun(options, target, nodes, end);
+        var run = new NodesRun(options, target, [.. target.Cluster.Members], nodes, end);
         await run.FillAsync();
         // Only the store pays for continuous backups, because etcd has none. The operations start their own agents.
         await using var agents =

@@ -7,7 +7,14 @@ using static Benchmarks.WorkloadBenchmark;
 namespace Benchmarks;
 
 /// <summary>Runs the load of one modeled cluster on three members of one product.</summary>
-sealed class NodesRun(Options options, Target target, int nodes, CancellationTokenSource end)
+/// <param name="endpoints">The three members to which the API servers connect. A member may be repeated.</param>
+sealed class NodesRun(
+    Options options,
+    Target target,
+    IReadOnlyList<MemberProcess> endpoints,
+    int nodes,
+    CancellationTokenSource end
+)
 {
     const int ApiServers = 3,
         FillBytes = 500_000,
@@ -24,7 +31,7 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
     readonly CancellationToken stop = end.Token;
     readonly MemberUsage usage = new([.. target.Cluster.Members]);
     readonly NodeLoad load = new(
-        new(target.Cluster, end.Token),
+        new(target.Cluster, endpoints, end.Token),
         [
             Resource.Leases(nodes),
             Resource.Nodes(nodes, options.GpuNodes ? 55_000 : 10_000),
@@ -114,7 +121,7 @@ sealed class NodesRun(Options options, Target target, int nodes, CancellationTok
 
     async Task StartApiServerAsync(int number, CancellationToken serverEnd)
     {
-        var (server, started) = (new ModeledApiServer(load, target.Cluster, number), Stopwatch.GetTimestamp());
+        var (server, started) = (new ModeledApiServer(load, endpoints, number), Stopwatch.GetTimestamp());
         _ = server.RunAsync(serverEnd);
         await server.Ready.WaitAsync(TimeSpan.FromMinutes(10), stop);
         Log($"{target.Contender}: an API server listed in {Stopwatch.GetElapsedTime(started).TotalSeconds:N1} s");
