@@ -79,7 +79,12 @@ sealed class PeerRpcRouter(
     /// is stopping and a new leader will be elected.
     /// </summary>
     bool IsFinal(StoreError error) =>
-        error is StoreError.None or StoreError.LeaseNotFound || (error == StoreError.Stopped && inbox.IsStopping);
+        error
+            is StoreError.None
+                or StoreError.LeaseNotFound
+                or StoreError.TenantSuspended
+                or StoreError.TenantUnavailable
+        || (error == StoreError.Stopped && inbox.IsStopping);
 
     async Task<PeerRpcResponse> TimeToLiveAsync(LeaseId id)
     {

@@ -90,10 +90,17 @@ sealed class LeaderLeases(
         return new LeaseRenewal(StoreError.None, lease.GrantedSeconds);
     }
 
-    public LeaseRemaining TimeToLive(LeaseId id) =>
-        FindAndLoad(id, out var error) is { } lease
-            ? new LeaseRemaining(StoreError.None, lease.GrantedSeconds, leases.RemainingSeconds(id, clock.Now))
+    /// <summary>Root can read a tenant whose leases are paused, and gets the TTL of their last checkpoint.</summary>
+    public LeaseRemaining TimeToLive(LeaseId id)
+    {
+        if (FindAndLoad(id, out var error) is { } lease)
+            return new LeaseRemaining(StoreError.None, lease.GrantedSeconds, leases.RemainingSeconds(id, clock.Now));
+        return
+            error is StoreError.TenantSuspended or StoreError.TenantUnavailable
+            && state.Machine.FindLease(id) is { } paused
+            ? new LeaseRemaining(StoreError.None, paused.GrantedSeconds, CheckpointedSeconds(paused))
             : new LeaseRemaining(error, GrantedSeconds: 0, RemainingSeconds: 0);
+    }
 
     public void LoadMore()
     {
@@ -152,10 +159,12 @@ sealed class LeaderLeases(
     {
         if (leases.Contains(lease.Id))
             return;
-        var remaining = lease.RemainingSeconds > 0 ? lease.RemainingSeconds : lease.GrantedSeconds;
         // Extend every lease by one election timeout, because clients could not renew while there was no leader.
-        leases.Track(lease, remaining, leadershipStartTick, clock.ElectionTimeout);
+        leases.Track(lease, CheckpointedSeconds(lease), leadershipStartTick, clock.ElectionTimeout);
     }
+
+    static long CheckpointedSeconds(LeaseInfo lease) =>
+        lease.RemainingSeconds > 0 ? lease.RemainingSeconds : lease.GrantedSeconds;
 
     static Command Checkpoint(IReadOnlyList<(LeaseId Id, long RemainingSeconds)> remaining)
     {

@@ -16,6 +16,25 @@ public sealed class TenantSuspensionTests(ManagedCluster fixture) : IClassFixtur
 
     TenantCluster Cluster => fixture.Cluster;
 
+    [Fact]
+    public async Task Root_reads_the_TTL_of_a_paused_lease_and_learns_why_it_cannot_renew_it()
+    {
+        var user = await Cluster.CreateTenantAsync("leasing");
+        var earlier = (await Cluster.Root.Leases.LeaseLeasesAsync(new(), Options)).Leases;
+        await user.Leases.LeaseGrantAsync(new() { TTL = 600 }, Options);
+        var id = (await Cluster.Root.Leases.LeaseLeasesAsync(new(), Options)).Leases.Except(earlier).Single().ID;
+        await fixture.RunJsonAsync("suspend leasing");
+
+        var lease = await Cluster.Root.Leases.LeaseTimeToLiveAsync(new() { ID = id }, Options);
+        using var renewal = Cluster.Root.Leases.LeaseKeepAlive(Options);
+        await renewal.RequestStream.WriteAsync(new() { ID = id }, Token);
+
+        Assert.Equal(600, lease.GrantedTTL);
+        Assert.InRange(lease.TTL, 1, 600);
+        var error = await Assert.ThrowsAsync<RpcException>(() => renewal.ResponseStream.MoveNext(Token));
+        Assert.Contains("suspended", error.Status.Detail, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("shop", false)]
     [InlineData("team", true)]
