@@ -10,7 +10,7 @@ export DOTNET_TieredPGO = 0
 # Analyzers are slower than the compiler, so they run only once, when `make test-all` builds the whole solution.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin next-format test test-all test-prerequisites soak fuzz demo demo-down demo-tenants bench images release crds pictures format
+.PHONY: help sdk build plugin upgrade-binaries test test-all test-prerequisites soak fuzz demo demo-down demo-tenants bench images release crds pictures format
 
 help:
 	@printf '%s\n' \
@@ -24,11 +24,12 @@ help:
 	  'make test-k3s     Run the demo on K3s in Docker (requires root)' \
 	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
 	  'make bench        Benchmark against etcd with TLS (13 minutes; BENCH_ARGS="--help" lists the options)' \
-	  'make next-format  Build out/store-next/store with the next on-disk format, for the upgrade tests' \
+	  'make upgrade-binaries  Build the last release and a simulated next one, for the upgrade tests' \
 	  'make build        Build out/store/store and out/operator/store-operator' \
 	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
 	  'make images       Build the container images in out/images: store.tar, operator.tar and etcd.tar (kubeadm)' \
 	  'make release      Build binaries, images, charts, plugin and SBOMs in out/release (set VERSION=1.2.3)' \
+	  'make fixtures     Write the compatibility fixtures of a new version (set VERSION=1.2.3)' \
 	  'make lint         Check the lock files, scripts, workflows and formatting (requires micromamba)' \
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, charts and screenshot of the README' \
@@ -47,10 +48,18 @@ plugin: sdk
 	@CONFIGURATION=$(CONFIGURATION) .ci/publish-plugin out/plugin
 	@echo 'Copy out/plugin/kubectl-storecluster to a directory on your PATH'
 
-# Builds a store with the next on-disk format for the upgrade tests. A separate artifacts path keeps it from interfering
-# with the regular build.
-next-format:
-	dotnet build store/Store -c $(CONFIGURATION) -p:NextFormat=true -p:RunAnalyzers=false -v q --nologo --artifacts-path out/next-format -o out/store-next
+upgrade-binaries: sdk
+	@.ci/upgrade-binaries
+
+# tests/releases/README.md describes the fixtures.
+.PHONY: fixtures
+fixtures: build
+	@test -n "$(VERSION)" -a -z "$$(git status --porcelain)" || { echo 'Set VERSION, and commit all changes'; exit 2; }
+	WRITE_FIXTURES=$(VERSION) TEST_TIER=upgrades STORE_BIN=$(CURDIR)/out/store/store \
+	  dotnet run --project tests/EndToEnd.Tests -c $(CONFIGURATION) -- --filter-class '*.FixtureTests'
+	WRITE_FIXTURES=$(VERSION) \
+	  dotnet run --project tests/Operator.Tests -c $(CONFIGURATION) -- --filter-class '*.PublicInterfaceTests'
+	git rev-parse HEAD >tests/releases/$(VERSION)/commit
 
 # tests/README.md describes the three tiers. ARGS contains options for the suites, such as filters.
 test: sdk

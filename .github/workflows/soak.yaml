@@ -39,6 +39,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # The upgrade tests build the commit of the last release.
       - run: git config --global --add safe.directory "$PWD"
       - uses: ./.github/actions/tools
       - run: make soak SHARD="$SHARD"

@@ -55,8 +55,8 @@ public sealed class BackupException(BackupFailure failure, string message, Excep
     public string? ManifestName { get; init; }
 
     /// <summary>
-    /// Whether the object exists but is temporarily unreadable, because it is in an archive tier or its server-side
-    /// encryption key is disabled.
+    /// Whether the object exists but is temporarily unreadable, because it is in an archive tier, its server-side
+    /// encryption key is disabled, or it needs a newer version.
     /// </summary>
     public bool IsTemporarilyUnreadable { get; init; }
 

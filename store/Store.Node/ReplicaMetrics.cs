@@ -121,6 +121,14 @@ public static class ReplicaMetrics
             "StoreCluster build information. Always 1, with the version in the 'version' label.",
             ("version", ServerVersion.Product)
         );
+        MetricRegistry.Gauge("storecluster_feature_level", "The feature level of the cluster.", () =>
+            loop.View.Cluster.FeatureLevel
+        );
+        MetricRegistry.Gauge(
+            "storecluster_available_feature_level",
+            "The highest feature level that all members support. It is higher while an upgrade is not finalized.",
+            () => loop.View.Cluster.AvailableLevel
+        );
 
         MetricRegistry.Add(
             "etcd_cluster_version",
@@ -166,7 +174,7 @@ public static class ReplicaMetrics
         MetricRegistry.Add(name, "gauge", help, () => [new(Labels.Format(labels), 1)]);
 
     static IEnumerable<Sample> ClusterVersion(INode loop) =>
-        loop.View.Cluster.Version is { Length: > 0 } version
+        loop.View.Cluster.EtcdVersion is { Length: > 0 } version
             ? [new(Labels.Format(("cluster_version", version[..version.LastIndexOf('.')])), 1)]
             : [];
 

@@ -13,6 +13,7 @@ using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
+using Store.State.Engine;
 using Store.State.Mvcc;
 using Store.State.Replicas;
 using Store.State.StateMachines;
@@ -349,7 +350,9 @@ public sealed class StoreNode : IAsyncDisposable
             {
                 MemberId = Identity.MemberId.Value,
                 Name = options.Name,
-                Version = ServerVersion.Etcd,
+                Version = ServerVersion.Product,
+                EtcdVersion = ServerVersion.Etcd,
+                MaxFeatureLevel = FeatureLevels.Newest,
             };
             attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
             // Stop waiting on shutdown, because the proposal takes seconds to fail if there is no leader.
@@ -372,7 +375,8 @@ public sealed class StoreNode : IAsyncDisposable
     bool IsPublished() =>
         Loop.View.Cluster.Members.TryGetValue(Identity.MemberId, out var self)
         && string.Equals(self.Name, options.Name, StringComparison.Ordinal)
-        && string.Equals(self.Version, ServerVersion.Etcd, StringComparison.Ordinal)
+        && string.Equals(self.Version, ServerVersion.Product, StringComparison.Ordinal)
+        && self is { EtcdVersion: ServerVersion.Etcd, MaxFeatureLevel: FeatureLevels.Newest }
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
     OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StoredMetadata.Read);
@@ -443,7 +447,8 @@ public sealed class StoreNode : IAsyncDisposable
     {
         if (stopping.IsCancellationRequested)
             return;
-        var hasUserMessage = exception is StorageException or InvariantException or BootException;
+        var hasUserMessage =
+            exception is StorageException or StateFormatException or InvariantException or BootException;
         RequestExit(new(NodeExit.CodeOf(exception), hasUserMessage ? exception.Message : exception.ToString()));
     }
 

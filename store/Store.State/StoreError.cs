@@ -2,7 +2,7 @@ namespace Store.State;
 
 /// <summary>
 /// The errors with which a request can fail. The server uses a single table to map each error to a gRPC status code and
-/// to etcd's exact error message.
+/// to etcd's exact error message. The names are part of the peer protocol.
 /// </summary>
 public enum StoreError
 {
@@ -71,11 +71,12 @@ public enum StoreError
     TokenVerifyOnly,
     WrongDowngradeVersionFormat,
     InvalidDowngradeTargetVersion,
-    DowngradeClusterVersionNotFound,
-    DowngradeInProgress,
     NoInflightDowngrade,
     UnknownMethod,
     DeadlineExceeded,
+
+    /// <summary>A member does not support the feature level of a finalization. This is not an etcd error.</summary>
+    FeatureLevelUnsupported,
 
     /// <summary>
     /// The response would exceed the memory limit. etcd has no such error and would run out of memory instead.

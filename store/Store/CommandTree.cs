@@ -5,6 +5,7 @@ using Store.Cli.LocalConsole;
 using Store.Cli.Options;
 using Store.Cli.Standby;
 using Store.Cli.Tenants;
+using Store.Cli.Upgrades;
 using Store.Commands;
 using Store.Commands.Agent;
 using Store.Commands.Completion;
@@ -36,6 +37,8 @@ static class CommandTree
         ["backup"] = "agent",
         ["repair"] = "salvage",
         ["erase"] = "erase-history",
+        ["finalize"] = "upgrade finalize",
+        ["downgrade"] = "upgrade",
         ["promote"] = "standby promote",
         ["switchover"] = "standby promote",
         ["failover"] = "standby promote",
@@ -87,7 +90,7 @@ static class CommandTree
         [
             ("Browse and undo changes", [.. HistoryCommands.Create(), ConsoleCommand.Create()]),
             ("Back up and restore", [AgentCommand.Create(), BackupSetsCommand.Create(), SnapshotCommand.Create()]),
-            ("Manage tenants and standbys", [TenantCommands.Create(), StandbyCommands.Create()]),
+            ("Manage a cluster", [TenantCommands.Create(), StandbyCommands.Create(), UpgradeCommands.Create()]),
             ("Migrate from etcd", [MigrateCommand.Create(), KubeadmCommand.Create()]),
             (
                 "Troubleshoot and repair",

@@ -20,6 +20,7 @@ public sealed class TerminologyTests
         "Pages/licenses.txt",
         ".bin",
         ".png",
+        ".tar.gz",
     ];
 
     [Fact]

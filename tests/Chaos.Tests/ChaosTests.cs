@@ -34,14 +34,25 @@ public sealed class ChaosTests(ITestOutputHelper output)
             Fault.Named("bit flip", "reverted data", "I/O errors", "defragmentation", "compaction", "connection resets")
         );
 
-    async Task RunAsync(Product product, int members, int soakRuns, IReadOnlyList<Fault>? faults = null)
+    [Fact]
+    [Soak(Shard.Upgrades)]
+    public Task An_upgrade_from_the_last_release_can_be_rolled_back_and_finalized_during_faults() =>
+        RunAsync(soakRuns: 2, seed => new(Product.Store, Members: 3, seed, Duration / 3)
+            {
+                Name = "upgrade",
+                Program = Binaries.PreviousStore,
+                Procedure = UpgradeProcedure.Steps,
+            });
+
+    Task RunAsync(Product product, int members, int soakRuns, IReadOnlyList<Fault>? faults = null) =>
+        RunAsync(soakRuns, seed => new(product, members, seed, Duration) { Faults = faults ?? Fault.All });
+
+    async Task RunAsync(int soakRuns, Func<int, RunOptions> optionsFor)
     {
         foreach (var seed in Seeds.For(fixedCount: 0, newCount: 1, soakRuns))
         {
             output.WriteLine(Seeds.Replay(seed));
-            var report = await ChaosRun.RunAsync(
-                new(product, members, seed, Duration) { Faults = faults ?? Fault.All }
-            );
+            var report = await ChaosRun.RunAsync(optionsFor(seed));
             Assert.True(report.Verdict.Violations is [], report.ToString());
             Assert.True(
                 report.Verdict.Compared > Math.Max(1_000, 0.9 * report.Verdict.Responses),

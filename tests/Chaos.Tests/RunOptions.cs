@@ -7,6 +7,9 @@ sealed record RunOptions(Product Product, int Members, int Seed, TimeSpan Durati
     public string Name { get; init; } = $"{Product}-{Members}".ToLowerInvariant();
     public IReadOnlyList<Fault> Faults { get; init; } = Fault.All;
 
+    /// <summary>Host faults that occur once and in order, alternating with the random ones.</summary>
+    public IReadOnlyList<Fault> Procedure { get; init; } = [];
+
     /// <summary>Whether the cluster must heal, and its backups must be restorable, after the faults.</summary>
     public bool ChecksRecovery { get; init; } = true;
 

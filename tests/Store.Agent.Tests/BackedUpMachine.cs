@@ -110,7 +110,7 @@ sealed class BackedUpMachine : IDisposable
         Advance(TimeSpan.FromSeconds(2));
         var draft = new Manifest
         {
-            Format = Manifest.CurrentFormat,
+            FeatureLevel = Protocol.FeatureLevels.Newest,
             Id = BackupName.NewId(Now, ids++),
             History = "history",
             Kind = after is null ? BackupKind.Full : BackupKind.Incremental,

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Scratch;
+using Store.Protocol;
 using Store.Protocol.Backup;
 using Store.Storage.Files;
 using Store.Telemetry.Throttling;
@@ -134,10 +135,12 @@ public sealed class BackupCreator(
     /// <summary>Creates the draft manifest of a full backup that starts a new history.</summary>
     Manifest CreateDraft(CopyHeader head)
     {
+        if (FeatureLevels.CheckCluster(head.FeatureLevel) is { } problem)
+            throw new BackupException(BackupFailure.Misconfigured, $"the agent cannot take a backup: {problem}");
         var id = NewId(time.GetUtcNow());
         return new()
         {
-            Format = Manifest.CurrentFormat,
+            FeatureLevel = head.FeatureLevel,
             Id = id,
             History = id,
             Kind = BackupKind.Full,

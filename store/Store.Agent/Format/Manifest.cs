@@ -56,13 +56,8 @@ public sealed record WrappedKey(string Id, string Recipient, byte[] Bytes);
 /// </summary>
 public sealed record Manifest
 {
-    /// <summary>
-    /// The supported manifest format. A reader rejects any other format and reports the version that wrote the
-    /// manifest.
-    /// </summary>
-    public const int CurrentFormat = 1;
-
-    public required int Format { get; init; }
+    /// <summary>The cluster's feature level, which selects the format of the manifest and its content.</summary>
+    public required uint FeatureLevel { get; init; }
 
     /// <summary>
     /// The backup ID, which consists of the start time and a random suffix, such as "20261127T203400Z-1f2e3d4c".

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Store.Client;
+using Store.Protocol;
 
 namespace Store.Agent.Format;
 
@@ -19,7 +19,7 @@ static class ManifestSerializer
     /// <summary>Verifies and parses a manifest.</summary>
     /// <param name="name">The manifest name to use in error messages.</param>
     /// <exception cref="BackupException">
-    /// The manifest is damaged, has an unknown format, or was signed with a different key.
+    /// The manifest is damaged, has a newer feature level, or was signed with a different key.
     /// </exception>
     public static Manifest Read(string name, byte[] content, BackupKey? key)
     {
@@ -38,15 +38,25 @@ static class ManifestSerializer
             );
         if (!(key?.All.Any(text.Verify) ?? text.Verify(key: null)))
             throw text.HasMac ? KeyMismatch(name, text.Json, key!) : Damaged(name, "checksum mismatch");
-        var manifest = Parse(text.Json) ?? throw Damaged(name, "invalid content");
-        if (manifest.Format != Manifest.CurrentFormat)
-            throw new BackupException(
-                BackupFailure.Misconfigured,
-                $"{name}: unsupported manifest format {manifest.Format} (the latest supported format is"
-                    + $" {Manifest.CurrentFormat}); use version {UntrustedText.Name(manifest.Version)}, which wrote the"
-                    + $" backup"
-            );
-        return manifest;
+        // The level is checked first, because the rest of a newer manifest could look damaged.
+        if (FeatureLevels.CheckBackup(LevelOf(text.Json)) is { } problem)
+            throw new BackupException(BackupFailure.Misconfigured, $"{name}: the backup is unusable: {problem}")
+            {
+                IsTemporarilyUnreadable = true,
+            };
+        return Parse(text.Json) ?? throw Damaged(name, "invalid content");
+    }
+
+    static uint LevelOf(string json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, ManifestJson.Default.ManifestLevel)?.FeatureLevel ?? 0;
+        }
+        catch (JsonException)
+        {
+            return 0;
+        }
     }
 
     static BackupException KeyMismatch(string name, string json, BackupKey key) =>
@@ -78,6 +88,9 @@ static class ManifestSerializer
         new(BackupFailure.Damaged, $"{name}: the manifest is damaged: {reason}; the backup is unusable");
 }
 
+/// <summary>The part of a manifest that is the same at every level.</summary>
+sealed record ManifestLevel(uint FeatureLevel);
+
 [JsonSourceGenerationOptions(
     WriteIndented = true,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -86,4 +99,5 @@ static class ManifestSerializer
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
 [JsonSerializable(typeof(Manifest))]
+[JsonSerializable(typeof(ManifestLevel))]
 sealed partial class ManifestJson : JsonSerializerContext;

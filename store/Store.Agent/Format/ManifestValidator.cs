@@ -26,7 +26,8 @@ static partial class ManifestValidator
     public const int MaxPartBytes = PartCodec.MaxPlainBytes + (1 << 20);
 
     public static bool IsValid(Manifest manifest) =>
-        IsBackupId(manifest.Id)
+        manifest.FeatureLevel >= Protocol.FeatureLevels.First
+        && IsBackupId(manifest.Id)
         && IsHexId(manifest.ClusterId)
         && IsHexId(manifest.Incarnation)
         && manifest is { History: not null, MemberId: not null, Version: not null, Points.IsDefaultOrEmpty: false }

@@ -7,7 +7,7 @@ namespace Store.Agent.Format;
 /// Human-readable JSON followed by a line that protects its integrity. The line is a checksum or, if a key is
 /// configured, a MAC that cannot be forged without the key.
 /// <code>
-///   { "format": 1, "id": "20261127T203400Z-1f2e3d4c", "kind": "full", ... }
+///   { "featureLevel": 1, "id": "20261127T203400Z-1f2e3d4c", "kind": "full", ... }
 ///   sha256 9f86d081884c7d65...
 /// </code>
 /// </summary>

@@ -12,10 +12,9 @@ public static class VersionEndpoint
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
-        var view = node.View.Cluster;
-        var cluster = view.Version is { Length: > 0 } agreed ? agreed : "not_decided";
+        var cluster = node.View.Cluster.EtcdVersion is { Length: > 0 } agreed ? agreed : "not_decided";
         var etcd = ServerVersion.Etcd;
-        var storage = ServerVersion.StorageOf(view);
+        var storage = ServerVersion.EtcdStorage;
         var own = ServerVersion.Product;
         await PlainResponse.WriteAsync(
             http,

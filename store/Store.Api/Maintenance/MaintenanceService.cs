@@ -4,7 +4,6 @@ using Store.Node.Loop;
 using Store.Node.Maintenance;
 using Store.Node.Versioning;
 using Store.Protocol.Etcdserverpb;
-using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Hosting;
 using Store.Raft.Recovery;
@@ -13,7 +12,6 @@ using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Keyspaces;
-using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Quotas;
 using Store.State.Replicas;
@@ -58,12 +56,8 @@ public sealed class MaintenanceService(
             IsRecovering = raft.Recovery is RecoveryPhase.WaitingForQuorum or RecoveryPhase.CatchingUp,
             IsRebuilding = node.IsRebuilding,
             IsMemoryFull = view.ResidentBytes >= StatePressure.MaxEntriesBytes(options.Memory.State),
-            StorageVersion = ServerVersion.StorageOf(view.Cluster),
-            DowngradeInfo = new()
-            {
-                Enabled = view.Cluster.DowngradeTarget.Length > 0,
-                TargetVersion = view.Cluster.DowngradeTarget,
-            },
+            StorageVersion = ServerVersion.EtcdStorage,
+            DowngradeInfo = new(),
         };
         if (call.Tenant is { } tenant)
             ReportTenant(response, view, tenant);
@@ -221,36 +215,16 @@ public sealed class MaintenanceService(
     }
 
     /// <summary>
-    /// Validates, enables, or cancels a downgrade. The response contains the major and minor cluster version, such as
-    /// "3.7", at the time the request was received.
+    /// Rejects every downgrade with etcd's error. The feature level, not etcd's version, decides about a rollback.
     /// </summary>
-    public async ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call)
-    {
-        if (!Enum.IsDefined(request.Action))
-            return StoreError.UnknownMethod;
-        var cancel = request.Action == DowngradeRequest.Types.DowngradeAction.Cancel;
-        var target = cancel ? "" : Downgrades.Normalize(request.Version);
-        if (target is null)
-            return StoreError.WrongDowngradeVersionFormat;
-        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
-            return notReady;
-        var cluster = node.View.Cluster;
-        var rejected = cancel ? Downgrades.CheckCancel(cluster) : Downgrades.Check(cluster, target);
-        if (rejected != StoreError.None)
-            return rejected;
-        if (request.Action != DowngradeRequest.Types.DowngradeAction.Validate)
-        {
-            var command = new Command { Downgrade = new() { Version = target } };
-            var reply = await node.ProposeAsync(command, call);
-            if (reply.Error != StoreError.None)
-                return reply.Error;
-            if (reply.Result!.Error != StoreError.None)
-                return reply.Result.Error;
-        }
-
-        var version = string.Join('.', cluster.Version.Split('.').Take(2));
-        return RpcResult.Of(new DowngradeResponse { Header = Header(node.View, node.Status), Version = version });
-    }
+    public static ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call) =>
+        new(
+            !Enum.IsDefined(request.Action) ? StoreError.UnknownMethod
+            : request.Action == DowngradeRequest.Types.DowngradeAction.Cancel ? StoreError.NoInflightDowngrade
+            : Version.TryParse(request.Version, out var target) && target.Revision < 0
+                ? StoreError.InvalidDowngradeTargetVersion
+            : StoreError.WrongDowngradeVersionFormat
+        );
 
     ResponseHeader Header(StateView view, RaftStatus raft) => identity.Header(view.Revision, raft);
 }

@@ -184,7 +184,7 @@ public static class EtcdMethods
                 WithoutState,
                 "maintenance/transfer-leadership"
             ),
-            new Unary<DowngradeRequest>(member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
+            new Unary<DowngradeRequest>(MaintenanceService.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
         ];
 
     public static RpcMethod[] Methods(AuthService auth)

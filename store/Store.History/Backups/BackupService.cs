@@ -167,6 +167,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             ClockOffsetMs = now.OffsetMs,
             Version = ServerVersion.Product,
             Incarnation = view.Cluster.Incarnation,
+            FeatureLevel = view.Cluster.FeatureLevel,
         };
     }
 

@@ -114,6 +114,8 @@ static class ClusterJoin
         do
         {
             (var list, failure) = await FetchNewestAsync(tls, others, cancellationToken);
+            if (list is not null && FeatureLevels.CheckCluster(list.FeatureLevel) is { } problem)
+                throw new BootException(problem, ExitCode.DataIncompatible);
             if (list is not null && FindSelf(list, options) is { } self)
                 return (list.ClusterId, self.Id, list.Members);
             await Task.Delay(PollInterval, time, cancellationToken);

@@ -5,6 +5,7 @@ using Store.Net;
 using Store.Net.Dialing;
 using Store.Node.Loop;
 using Store.Node.Peers;
+using Store.Protocol;
 using Store.Raft;
 using Store.State;
 using Store.State.Membership;
@@ -22,6 +23,9 @@ public sealed record PeerMemberList(
 )
 {
     public const string Path = "/members";
+
+    /// <summary>The cluster's feature level. A member of etcd reports none.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
     const string LinearizableParameter = "linearizable",
         AppliedHeader = "X-Applied-Index",
@@ -49,6 +53,7 @@ public sealed record PeerMemberList(
         }
         var view = node.View;
         headers[PeerHeaders.Cluster] = PeerHeaders.Hex(clusterId);
+        headers[PeerHeaders.FeatureLevel] = PeerHeaders.Hex(view.Cluster.FeatureLevel);
         headers[AppliedHeader] = PeerHeaders.Hex(view.Applied.Value);
         return MemberListJson.Format(view.Cluster);
     }
@@ -75,7 +80,12 @@ public sealed record PeerMemberList(
                 MemberListJson.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken)),
                 new(Number(response, AppliedHeader) ?? 0),
                 response.Headers.Contains(CurrentHeader)
-            );
+            )
+            {
+                FeatureLevel = uint.CreateSaturating(
+                    Number(response, PeerHeaders.FeatureLevel) ?? FeatureLevels.Oldest
+                ),
+            };
             return (list, null);
         }
         catch (Exception e)

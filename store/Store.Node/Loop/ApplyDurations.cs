@@ -32,8 +32,6 @@ static class ApplyDurations
         {
             Operation.TokenGrant => "Authenticate",
             Operation.MemberAttributes => "ClusterMemberAttrSet",
-            Operation.ClusterVersion => "ClusterVersionSet",
-            Operation.Downgrade => "DowngradeInfoSet",
             >= Operation.UserAdd and <= Operation.RoleRevokePermission => "Auth" + operation,
             _ => operation.ToString(),
         };

@@ -34,11 +34,13 @@ sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
             LoopLog.AlarmRaised(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
         foreach (var alarm in before.Alarms.Except(cluster.Alarms))
             LoopLog.AlarmDisarmed(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
-        if (cluster.Version == before.Version)
+        if (cluster.FeatureLevel != before.FeatureLevel)
+            LoopLog.FeatureLevelEnabled(logger, cluster.FeatureLevel);
+        if (cluster.EtcdVersion == before.EtcdVersion)
             return;
-        if (before.Version.Length == 0)
-            LoopLog.ClusterVersionSet(logger, id, cluster.Version);
-        LoopLog.ClusterVersionUpdated(logger, cluster.Version);
+        if (before.EtcdVersion.Length == 0)
+            LoopLog.ClusterVersionSet(logger, id, cluster.EtcdVersion);
+        LoopLog.ClusterVersionUpdated(logger, cluster.EtcdVersion);
     }
 
     static string NameOf(AlarmMember alarm) => alarm.Alarm.ToString().ToUpperInvariant();

@@ -184,6 +184,9 @@ static partial class LoopLog
     [LoggerMessage(Level = LogLevel.Information, Message = "cluster version is updated")]
     public static partial void ClusterVersionUpdated(ILogger logger, string clusterVersion);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "enabled feature level")]
+    public static partial void FeatureLevelEnabled(ILogger logger, uint featureLevel);
+
     [LoggerMessage(
         Level = LogLevel.Error,
         Message = "not sending a snapshot because the members have diverged and this member's data may be incorrect; if"

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Store.Net;
 using Store.Net.Dialing;
+using Store.Protocol;
 using Store.Raft;
 using Store.State.Membership;
 using Store.Telemetry.Throttling;
@@ -57,7 +58,10 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
             || url.Scheme is not ("http" or "https" or "unix" or "unixs")
         )
             throw new IOException($"{peerUrl} is not a valid peer URL");
-        var hello = new PeerHandshake(channel, clusterId, self, to, ownPeerUrls, Cluster().Incarnation, dialBackNonce);
+        var hello = new PeerHandshake(channel, clusterId, self, to, ownPeerUrls, Cluster().Incarnation, dialBackNonce)
+        {
+            FeatureLevel = Cluster().FeatureLevel,
+        };
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(DialTimeout);
         try
@@ -83,6 +87,8 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         );
         if (reply is not null && Cluster().FormerIncarnations.Contains(reply.Incarnation))
             reply = reply with { Result = HandshakeResult.FormerCluster };
+        if (reply is { Result: HandshakeResult.Accepted, FeatureLevel: > FeatureLevels.Newest })
+            reply = reply with { Result = HandshakeResult.UnsupportedVersion };
         // The stream owns the connection from here on.
         if (reply is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
             return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply) { Socket = socket };

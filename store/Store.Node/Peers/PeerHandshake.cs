@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Store.Protocol;
 using Store.Raft;
 
 namespace Store.Node.Peers;
@@ -31,6 +32,8 @@ enum HandshakeResult : byte
 
     /// <summary>The caller was permanently removed from the cluster.</summary>
     RemovedMember = 3,
+
+    /// <summary>One member knows of a feature level that the other does not support.</summary>
     UnsupportedVersion = 4,
 
     /// <summary>
@@ -71,8 +74,11 @@ public sealed record PeerHandshake(
     /// </summary>
     public const string Path = "/raft/connect";
 
-    /// <summary>The WebSocket subprotocol, which identifies the version of the peer protocol.</summary>
-    public const string Protocol = "storecluster-peer.v2";
+    /// <summary>The WebSocket subprotocol. It never changes: the feature level selects the frames.</summary>
+    public const string Protocol = "storecluster-peer";
+
+    /// <summary>The cluster's feature level, as far as the caller has applied the log.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
     const string ChannelHeader = "X-Peer-Channel",
         ToHeader = "X-Raft-To",
@@ -86,7 +92,7 @@ public sealed record PeerHandshake(
             .. PeerHeaders.Upgrade,
             ("Sec-WebSocket-Version", "13"),
             (PeerHeaders.Key, key),
-            .. PeerHeaders.Sender(ClusterId, From, Incarnation),
+            .. PeerHeaders.Sender(ClusterId, From, Incarnation, FeatureLevel),
             (ChannelHeader, Channel.ToString()),
             (ToHeader, PeerHeaders.Hex(To.Value)),
             (UrlsHeader, string.Join(',', PeerUrls.Select(Uri.EscapeDataString))),
@@ -96,11 +102,14 @@ public sealed record PeerHandshake(
     /// <summary>Parses the request headers. Returns <c>null</c> if a header is missing or malformed.</summary>
     /// <param name="header">Returns the value of a request header, or <c>null</c> if it is absent.</param>
     public static PeerHandshake? Parse(Func<string, string?> header) =>
-        PeerHeaders.ParseSender(header) is var (clusterId, from, incarnation)
+        PeerHeaders.ParseSender(header) is var (clusterId, from, incarnation, level)
         && PeerHeaders.ParseName<PeerChannel>(header(ChannelHeader)) is { } channel
         && PeerHeaders.ParseHex(header(ToHeader)) is { } to
         && PeerHeaders.ParseHex(header(NonceHeader)) is { } nonce
             ? new(channel, clusterId, from, new(to), ParseUrls(header(UrlsHeader) ?? ""), incarnation, nonce)
+            {
+                FeatureLevel = level,
+            }
             : null;
 
     static string[] ParseUrls(string list) =>
@@ -114,6 +123,9 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
 {
     const string ResultHeader = "X-Peer-Result";
 
+    /// <summary>The cluster's feature level, as far as the member has applied the log.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
+
     /// <summary>Returns the response headers.</summary>
     /// <param name="key">The request's Sec-WebSocket-Key.</param>
     public (string Name, string Value)[] Headers(string key) =>
@@ -121,20 +133,24 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
             .. Result == HandshakeResult.Accepted
                 ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", ComputeAcceptKey(key))]
                 : new[] { ("Cache-Control", "no-store") },
-            .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
+            .. PeerHeaders.Sender(ClusterId, Member, Incarnation, FeatureLevel),
             (ResultHeader, Result.ToString()),
         ];
 
     /// <summary>Parses the response headers. Returns <c>null</c> if the response is not from a member.</summary>
     /// <param name="header">Returns the value of a response header, or <c>null</c> if it is absent.</param>
     public static HandshakeResponse? Parse(Func<string, string?> header) =>
-        PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation) && header(ResultHeader) is { } result
+        PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation, level)
+        && header(ResultHeader) is { } result
             ? new(
                 PeerHeaders.ParseName<HandshakeResult>(result) ?? HandshakeResult.UnsupportedVersion,
                 clusterId,
                 member,
                 incarnation
             )
+            {
+                FeatureLevel = level,
+            }
             : null;
 
     [SuppressMessage(
@@ -151,7 +167,8 @@ public static class PeerHeaders
 {
     public const string Key = "Sec-WebSocket-Key",
         Protocol = "Sec-WebSocket-Protocol",
-        Cluster = "X-Etcd-Cluster-ID";
+        Cluster = "X-Etcd-Cluster-ID",
+        FeatureLevel = "X-Feature-Level";
 
     const string From = "X-Server-From",
         Incarnation = "X-Peer-Incarnation";
@@ -159,14 +176,22 @@ public static class PeerHeaders
     public static (string, string)[] Upgrade =>
         [("Connection", "Upgrade"), ("Upgrade", "websocket"), (Protocol, PeerHandshake.Protocol)];
 
-    public static (string, string)[] Sender(ulong clusterId, NodeId member, ulong incarnation) =>
-        [(Cluster, Hex(clusterId)), (From, Hex(member.Value)), (Incarnation, Hex(incarnation))];
+    public static (string, string)[] Sender(ulong clusterId, NodeId member, ulong incarnation, uint level) =>
+        [
+            (Cluster, Hex(clusterId)),
+            (From, Hex(member.Value)),
+            (Incarnation, Hex(incarnation)),
+            (FeatureLevel, Hex(level)),
+        ];
 
-    public static (ulong ClusterId, NodeId Member, ulong Incarnation)? ParseSender(Func<string, string?> header) =>
+    public static (ulong ClusterId, NodeId Member, ulong Incarnation, uint Level)? ParseSender(
+        Func<string, string?> header
+    ) =>
         ParseHex(header(Cluster)) is { } clusterId
         && ParseHex(header(From)) is { } member
         && ParseHex(header(Incarnation)) is { } incarnation
-            ? (clusterId, new NodeId(member), incarnation)
+        && ParseHex(header(FeatureLevel)) is <= uint.MaxValue and var level
+            ? (clusterId, new NodeId(member), incarnation, (uint)level)
             : null;
 
     public static string Hex(ulong number) => number.ToString("x", CultureInfo.InvariantCulture);

@@ -321,10 +321,16 @@ sealed class PeerNetwork : IAsyncDisposable
             HandshakeResult.FormerCluster => Cluster.FormerIncarnations.Contains(response.Incarnation)
                 ? $"the peer {PreRestoreDataMessage}"
                 : $"this member {PreRestoreDataMessage}",
-            _ => "the peer uses a different version of the peer protocol",
+            _ => DescribeUnsupported(response.FeatureLevel),
         };
         PeerLog.RejectedByPeer(Logger, id.ToString(), reason);
     }
+
+    /// <param name="level">The feature level that the peer has reported.</param>
+    internal static string DescribeUnsupported(uint level) =>
+        level > Protocol.FeatureLevels.Newest
+            ? Protocol.FeatureLevels.CheckCluster(level)!
+            : "the peer's version does not support the cluster's feature level; upgrade the peer";
 
     internal const string PreRestoreDataMessage =
         "still has data from before the cluster was restored; stop it, clear its data directory, and restore it like"

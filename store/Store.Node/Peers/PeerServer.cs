@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
+using Store.Protocol;
 using Store.Raft;
 using Store.Telemetry.Throttling;
 
@@ -47,7 +48,10 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         }
         var rejection =
             headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Check(hello) : HandshakeResult.UnsupportedVersion;
-        var response = new HandshakeResponse(rejection, network.ClusterId, network.Self, network.Cluster.Incarnation);
+        var response = new HandshakeResponse(rejection, network.ClusterId, network.Self, network.Cluster.Incarnation)
+        {
+            FeatureLevel = network.Cluster.FeatureLevel,
+        };
         foreach (var (name, value) in response.Headers(headers[PeerHeaders.Key].ToString()))
             http.Response.Headers[name] = value;
         if (rejection != HandshakeResult.Accepted)
@@ -110,6 +114,8 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return HandshakeResult.RemovedMember;
         if (network.Cluster.FormerIncarnations.Contains(hello.Incarnation))
             return HandshakeResult.FormerCluster;
+        if (hello.FeatureLevel > FeatureLevels.Newest)
+            return HandshakeResult.UnsupportedVersion;
         return network.IsOnlyMember ? HandshakeResult.UnknownMember : HandshakeResult.Accepted;
     }
 
@@ -126,7 +132,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
                 $"unknown member: the peer expected member {hello.To}, but this member is {network.Self}",
             HandshakeResult.RemovedMember => "removed member",
             HandshakeResult.FormerCluster => $"the peer {PeerNetwork.PreRestoreDataMessage}",
-            _ => "the peer uses a different version of the peer protocol",
+            _ => PeerNetwork.DescribeUnsupported(hello.FeatureLevel),
         };
         int suppressed;
         lock (gate)

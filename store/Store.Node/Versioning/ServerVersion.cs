@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
-using Store.State.Membership;
+using Store.Protocol;
 
 namespace Store.Node.Versioning;
 
@@ -10,20 +10,10 @@ namespace Store.Node.Versioning;
 /// </summary>
 public static class ServerVersion
 {
-#if NEXT_FORMAT
-    public const string Etcd = "3.8.0";
-    const string Storage = "3.8.0";
-#else
     public const string Etcd = "3.7.1";
-    const string Storage = "3.7.0";
-#endif
 
-    /// <summary>
-    /// Returns the storage version, which follows the cluster version in both upgrades and downgrades. During a
-    /// downgrade, the storage version must reach the target version before members are restarted with older binaries.
-    /// </summary>
-    public static string StorageOf(ClusterView cluster) =>
-        ClusterVersions.Parse(cluster.Version) is var (major, minor) ? $"{major}.{minor}.0" : Storage;
+    /// <summary>The storage version that etcd of that version reports. It does not describe our files.</summary>
+    public const string EtcdStorage = "3.7.0";
 
     static readonly string[] Build = typeof(ServerVersion)
         .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
@@ -43,6 +33,7 @@ public static class ServerVersion
             Go Version: none, .NET {Environment.Version}
             Go OS/Arch: linux/{GoArchitecture}
             Store Version: {Product}
+            Feature Levels: {FeatureLevels.Oldest} to {FeatureLevels.Newest}
             Runtime: {RuntimeInformation.FrameworkDescription}
             """;
 

@@ -109,7 +109,10 @@ public sealed class SiteService(
             return Rejected(
                 $"the primary has unrelated data; to replace {exchange}, save a snapshot and add --allow-unrelated"
             );
-        if ((LinkProtocol.Check(primary) ?? target.Capacity.CheckCopy(view, primary, !request.InPlace)) is { } problem)
+        if (
+            (LinkLevels.CheckSource(view, primary) ?? target.Capacity.CheckCopy(view, primary, !request.InPlace)) is
+            { } problem
+        )
             return ToStatus(problem);
         var rejoin = new Rejoin
         {
@@ -169,6 +172,11 @@ public sealed class SiteService(
             : Rejected("a tenant's restore still needs some of the history; repeat the command when it has ended");
     }
 
+    /// <summary>Contacts the sites that follow this cluster. Returns <c>null</c> if it is no site's primary.</summary>
+    /// <exception cref="RpcException">This cluster has lost its leader.</exception>
+    public async Task<SiteSurvey?> SurveyStandbysAsync(CancellationToken canceled) =>
+        node.View.Replication is { OwnsEpoch: true, Cluster: not null } ? await ContactSitesAsync(canceled) : null;
+
     /// <summary>Returns the cluster's state after it has contacted the other sites.</summary>
     async Task<(StateView View, SiteSurvey Survey)> SurveyAsync(RpcCall call, bool evenIfPrimary = false)
     {
@@ -179,12 +187,17 @@ public sealed class SiteService(
             || (!evenIfPrimary && view.Replication.Role == ClusterRole.Primary)
         )
             return (view, new SiteSurvey([]));
+        var survey = await ContactSitesAsync(call.Aborted);
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        return (node.View, survey);
+    }
+
+    async Task<SiteSurvey> ContactSitesAsync(CancellationToken canceled)
+    {
         using var sites = sources.OpenSites();
         try
         {
-            var survey = await sites.SurveyAsync(target, checksumRevision: 0, call.Aborted);
-            (await node.ReadIndexAsync(call)).ThrowIfFailed();
-            return (node.View, survey);
+            return await sites.SurveyAsync(target, checksumRevision: 0, canceled);
         }
         catch (ReplicationException failure)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
@@ -98,7 +99,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
             Bytes = status.DbSizeInUse,
             SnapshotBytes = status.DbSize,
             LogIndex = status.RaftIndex,
-            MaxProtocol = LinkProtocol.Max,
+            FeatureLevel = FeatureLevels.Oldest,
         };
         if (target == EtcdTarget.Shadow)
             await DescribeHistoryAsync(info, request.ChecksumRevision, cancellationToken);

@@ -119,14 +119,6 @@ public static class StatusMapping
             StoreError.InvalidDowngradeTargetVersion,
             EtcdStatus(StatusCode.InvalidArgument, "invalid downgrade target version")
         },
-        {
-            StoreError.DowngradeClusterVersionNotFound,
-            EtcdStatus(StatusCode.FailedPrecondition, "cluster version not found during downgrade")
-        },
-        {
-            StoreError.DowngradeInProgress,
-            EtcdStatus(StatusCode.FailedPrecondition, "cluster has a downgrade job in progress")
-        },
         { StoreError.NoInflightDowngrade, EtcdStatus(StatusCode.FailedPrecondition, "no inflight downgrade job") },
         { StoreError.UnknownMethod, EtcdStatus(StatusCode.Unknown, "unknown method") },
         { StoreError.RequestCanceled, EtcdStatus(StatusCode.Cancelled, "request canceled") },
@@ -164,6 +156,10 @@ public static class StatusMapping
                 "the lease has too many keys for this member to delete within its memory limit: attach new keys to"
                     + " another lease"
             )
+        },
+        {
+            StoreError.FeatureLevelUnsupported,
+            EtcdStatus(StatusCode.FailedPrecondition, "a member does not support the feature level; upgrade it first")
         },
         { StoreError.KeysLocked, EtcdStatus(StatusCode.Unavailable, "a large request is changing these keys; retry") },
         { StoreError.SlicesRemain, EtcdStatus(StatusCode.Unavailable, "the request is still being applied") },

@@ -1,8 +1,8 @@
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.Engine;
 using Store.State.Mvcc;
 using Store.State.Requests;
 using static Store.State.Commands.Columns;
@@ -44,7 +44,7 @@ static class AuthCommands
         new()
         {
             Operation = operation,
-            FeatureLevel = StateFormat.First,
+            FeatureLevel = FeatureLevels.First,
             Prepare = NothingToPrepare,
             Growth = growth,
             IsLeaderOnly = false,

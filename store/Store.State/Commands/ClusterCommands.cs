@@ -1,9 +1,8 @@
-using System.Text;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.Engine;
 using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Time;
@@ -15,22 +14,18 @@ namespace Store.State.Commands;
 /// <summary>The commands that record the state of the cluster itself: members, versions, alarms and time.</summary>
 static class ClusterCommands
 {
-    /// <summary>The maximum length of a version string, which is stored with a one-byte length prefix.</summary>
-    const int MaxVersionBytes = byte.MaxValue;
-
     public static IEnumerable<CommandType> Rows =>
         [
             Local(Operation.Alarm, isLeaderOnly: false, RootOrMember, Alarm),
-            Local(Operation.Downgrade, isLeaderOnly: false, RootOrMember, Downgrade) with
+            Local(Operation.Finalize, isLeaderOnly: false, RootOrMember, FinalizeUpgrade) with
             {
-                Validate = (command, _) => ValidateDowngrade(command.Downgrade.Version),
+                Validate = (command, _) =>
+                    command.Finalize.FeatureLevel > FeatureLevels.Newest
+                        ? StoreError.FeatureLevelUnsupported
+                        : StoreError.None,
             },
-            Report(Operation.MemberAttributes, isLeaderOnly: false, SetAttributes) with
-            {
-                IsWellFormed = command => IsStorable(command.MemberAttributes.Version),
-            },
+            Report(Operation.MemberAttributes, isLeaderOnly: false, SetAttributes),
             Report(Operation.DiskSpace, isLeaderOnly: false, SetDiskSpace),
-            Report(Operation.ClusterVersion, isLeaderOnly: true, SetVersion),
             Report(Operation.Incarnation, isLeaderOnly: true, SetIncarnation),
             Report(Operation.Recovery, isLeaderOnly: true, (state, command) =>
                 state.Epochs.Repair(command.Recovery, Protocol.Replication.EpochCause.Recovery)
@@ -52,7 +47,7 @@ static class ClusterCommands
         new()
         {
             Operation = operation,
-            FeatureLevel = StateFormat.First,
+            FeatureLevel = FeatureLevels.First,
             Prepare = NothingToPrepare,
             Growth = NoGrowth,
             IsLeaderOnly = isLeaderOnly,
@@ -80,11 +75,11 @@ static class ClusterCommands
     static void SetAttributes(AppliedState state, Command command) =>
         state.Cluster.SetAttributes(command.MemberAttributes);
 
-    static void SetVersion(AppliedState state, Command command) =>
-        state.Cluster.SetVersion(command.ClusterVersion.Version);
-
     static void SetIncarnation(AppliedState state, Command command)
     {
+        // The proposal may have been repeated by a leader that runs another version.
+        if (state.Cluster.View.Incarnation == 0)
+            state.Cluster.RaiseFeatureLevel(command.Incarnation.FeatureLevel);
         state.Cluster.SetIncarnation(command.Incarnation.Value);
         state.Epochs.Identify(command.Incarnation);
     }
@@ -133,24 +128,12 @@ static class ClusterCommands
         }
     }
 
-    /// <summary>
-    /// Sets or cancels the downgrade target. The request is validated again here, because two clients may have sent
-    /// downgrade requests concurrently.
-    /// </summary>
-    static Outcome Downgrade(AppliedState state, Command command, LogIndex index)
+    /// <summary>A member may have been added or rolled back since the request was checked.</summary>
+    static Outcome FinalizeUpgrade(AppliedState state, Command command, LogIndex index)
     {
-        var version = command.Downgrade.Version;
-        var view = state.Cluster.View;
-        var error = version.Length > 0 ? Downgrades.Check(view, version) : Downgrades.CheckCancel(view);
-        if (error == StoreError.None)
-            state.Cluster.SetDowngradeTarget(version);
-        return error;
+        if (command.Finalize.FeatureLevel > state.Cluster.View.AvailableLevel)
+            return StoreError.FeatureLevelUnsupported;
+        state.Cluster.RaiseFeatureLevel(command.Finalize.FeatureLevel);
+        return StoreError.None;
     }
-
-    static StoreError ValidateDowngrade(string version) =>
-        version.Length == 0 || Downgrades.Normalize(version) == version
-            ? StoreError.None
-            : StoreError.WrongDowngradeVersionFormat;
-
-    static bool IsStorable(string version) => version.Length <= MaxVersionBytes && Ascii.IsValid(version);
 }

@@ -2,6 +2,7 @@ using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Log;
 using Store.Raft.Membership;
+using Store.State.Engine;
 using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Requests;
@@ -45,7 +46,7 @@ sealed class CommandApplier(AppliedState state, ResponseMemoryLimit responseLimi
             return Skip(entry.Index, requestId: 0);
         // Skipping a command written by a newer version would make this member diverge permanently.
         if (LoggedCommand.IsFromLaterVersion(command))
-            throw new InvariantException(
+            throw new StateFormatException(
                 "the Raft log contains a command from a newer version; upgrade this member to that version"
             );
         return CommandTable.Find(command.OperationCase) is { } type && type.IsWellFormed(command)

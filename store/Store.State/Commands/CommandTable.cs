@@ -1,6 +1,4 @@
 using Store.Protocol.Replicated;
-using Store.State.Engine;
-using Store.State.Membership;
 using Store.State.Views;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
@@ -26,14 +24,14 @@ public static class CommandTable
     static readonly CommandType?[] ByFieldNumber = IndexRows();
 
     /// <summary>
-    /// Returns why this member must not propose a command: <c>UnknownMethod</c> if other members may not support it
-    /// yet, or <c>NoSpace</c> if it adds data to a full disk, where even its log entry would use up the reserve.
+    /// Returns why this member must not propose a command: <c>UnknownMethod</c> if it is above the cluster's feature
+    /// level, or <c>NoSpace</c> if it adds data to a full disk, where even its log entry would use up the reserve.
     /// </summary>
     public static StoreError CheckProposal(StateView view, Command command) =>
         CheckProposal(view, command, TypeOf(command));
 
     internal static StoreError CheckProposal(StateView view, Command command, CommandType type) =>
-        !IsSupported(type.FeatureLevel, view.Cluster) ? StoreError.UnknownMethod
+        type.FeatureLevel > view.Cluster.FeatureLevel ? StoreError.UnknownMethod
         : view.Cluster.IsDiskFull && type.QuotaCost(command) > 0 ? StoreError.NoSpace
         : StoreError.None;
 
@@ -45,10 +43,6 @@ public static class CommandTable
     internal static CommandType TypeOf(Command command) =>
         Find(command.OperationCase)
         ?? throw new Raft.InvariantException($"the command table has no row for {command.OperationCase}");
-
-    static bool IsSupported(byte featureLevel, ClusterView cluster) =>
-        featureLevel == StateFormat.First
-        || featureLevel <= StateFormat.ForClusterVersion(ClusterVersions.Parse(cluster.Version));
 
     static CommandType?[] IndexRows()
     {

@@ -19,10 +19,8 @@ sealed record CommandType
 {
     public required Command.OperationOneofCase Operation { get; init; }
 
-    /// <summary>
-    /// The <see cref="StateFormat"/> that introduced the command. It is not proposed until all members support it.
-    /// </summary>
-    public required byte FeatureLevel { get; init; }
+    /// <summary>The level that introduced the command. It is not proposed in a cluster at a lower level.</summary>
+    public required uint FeatureLevel { get; init; }
 
     /// <summary>Records the proposing member's options in the command, so that all members apply it alike.</summary>
     public required Action<Command, ProposalSettings> Prepare { get; init; }

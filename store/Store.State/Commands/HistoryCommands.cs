@@ -1,8 +1,8 @@
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.Engine;
 using Store.State.Requests;
 using static Store.State.Commands.Columns;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
@@ -17,7 +17,7 @@ static class HistoryCommands
             new()
             {
                 Operation = Operation.Compaction,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) => command.RetainHistory = settings.RetainsHistory(command),
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
@@ -37,7 +37,7 @@ static class HistoryCommands
             new()
             {
                 Operation = Operation.Trim,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = NothingToPrepare,
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
@@ -56,7 +56,7 @@ static class HistoryCommands
             new()
             {
                 Operation = Operation.Restore,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) =>
                 {
                     command.SliceKeys = settings.SliceKeys;

@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.Engine;
 using Store.State.Requests;
 using Store.State.Slicing;
 using static Store.State.Commands.Columns;
@@ -21,7 +21,7 @@ static class KeyCommands
             new()
             {
                 Operation = Operation.Put,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = PreparePut,
                 Growth = (store, command) => StateGrowth.Of(store, command.Put),
                 IsLeaderOnly = false,
@@ -40,7 +40,7 @@ static class KeyCommands
             new()
             {
                 Operation = Operation.DeleteRange,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) => Prepare(command, settings, !command.DeleteRange.RangeEnd.IsEmpty),
                 Growth = NoGrowth,
                 IsLeaderOnly = false,
@@ -59,7 +59,7 @@ static class KeyCommands
             new()
             {
                 Operation = Operation.Txn,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) => Prepare(command, settings, DeletesRange(command.Txn)),
                 Growth = (store, command) => StateGrowth.Of(store, command.Txn),
                 IsLeaderOnly = false,
@@ -79,7 +79,7 @@ static class KeyCommands
             new()
             {
                 Operation = Operation.NextSlice,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = NothingToPrepare,
                 Growth = NoGrowth,
                 IsLeaderOnly = true,

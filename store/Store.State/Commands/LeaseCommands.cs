@@ -1,8 +1,8 @@
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Auth;
-using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Requests;
 using Store.State.Slicing;
@@ -19,7 +19,7 @@ static class LeaseCommands
             new()
             {
                 Operation = Operation.LeaseGrant,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) => CompleteGrant(command.LeaseGrant, settings),
                 Growth = AddsEntries,
                 IsLeaderOnly = false,
@@ -39,7 +39,7 @@ static class LeaseCommands
             new()
             {
                 Operation = Operation.LeaseRevoke,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = (command, settings) => command.SliceKeys = settings.SliceKeys,
                 Growth = NoGrowth,
                 IsLeaderOnly = false,

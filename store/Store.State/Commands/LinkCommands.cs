@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft;
-using Store.State.Engine;
 using Store.State.Mvcc;
 using Store.State.Requests;
 using static Store.State.Commands.Columns;
@@ -18,7 +18,7 @@ static class LinkCommands
             new()
             {
                 Operation = Command.OperationOneofCase.Replication,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = Prepare,
                 Growth = (_, command) => GrowthOf(command.Replication.Step),
                 IsLeaderOnly = false,

@@ -1,7 +1,7 @@
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
 using Store.Raft;
-using Store.State.Engine;
 using Store.State.Leases;
 using Store.State.Mvcc;
 using Store.State.Requests;
@@ -18,7 +18,7 @@ static class TenantCommands
             new()
             {
                 Operation = Command.OperationOneofCase.Tenant,
-                FeatureLevel = StateFormat.First,
+                FeatureLevel = FeatureLevels.First,
                 Prepare = NothingToPrepare,
                 Growth = (store, command) => GrowthOf(store, command.Tenant),
                 IsLeaderOnly = false,

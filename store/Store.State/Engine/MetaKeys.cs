@@ -20,14 +20,6 @@ public static class MetaKeys
     /// </summary>
     public static readonly byte[] CompactionProgress = [2];
 
-    /// <summary>The key of the cluster version, stored in ASCII.</summary>
-    public static readonly byte[] ClusterVersion = [3];
-
-    /// <summary>
-    /// The key of the downgrade target version, stored in ASCII. The row exists only during a downgrade.
-    /// </summary>
-    public static readonly byte[] DowngradeTarget = [8];
-
     /// <summary>The key of the cluster's 8-byte incarnation ID.</summary>
     public static readonly byte[] Incarnation = [9];
 

@@ -47,6 +47,9 @@ static class BackendKeys
     /// <summary>The StoreCluster-specific key that stores the cluster's epochs and its skipped revisions.</summary>
     public static ReadOnlySpan<byte> Replication => "replication"u8;
 
+    /// <summary>The StoreCluster-specific key that stores the cluster's feature level in 8 bytes.</summary>
+    public static ReadOnlySpan<byte> FeatureLevel => "featureLevel"u8;
+
     const int RevisionBytes = 17;
     const byte TombstoneMark = (byte)'t';
 

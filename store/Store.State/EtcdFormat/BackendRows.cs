@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
+using Store.Protocol;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State.Leases;
@@ -33,7 +34,7 @@ public static class BackendRows
     /// </param>
     public static void Validate(Func<string, IEnumerable<BackendPair>> read)
     {
-        var (compacted, _) = Meta(read(BackendKeys.Meta));
+        var compacted = CompactedRevision(read);
         foreach (var (id, tombstone, value) in Changes(read(BackendKeys.Key)))
             if (!value.IsEmpty)
                 _ = Fields(id, tombstone, value.Span);
@@ -47,11 +48,15 @@ public static class BackendRows
         Meta(read(BackendKeys.Meta)).Compacted;
 
     /// <summary>Decodes the meta bucket and validates the rows that <see cref="RevisionTimes"/> returns.</summary>
-    /// <returns>The compacted revision (-1 if there is none) and the incarnations row, if present.</returns>
-    internal static (long Compacted, byte[]? Incarnations) Meta(IEnumerable<BackendPair> meta)
+    /// <returns>
+    /// The compacted revision (-1 if there is none), the incarnations row, if present, and the feature level at which
+    /// this version can run the data.
+    /// </returns>
+    internal static (long Compacted, byte[]? Incarnations, uint FeatureLevel) Meta(IEnumerable<BackendPair> meta)
     {
         var compacted = StateMetadata.New.Compacted;
         var incarnations = default(byte[]);
+        var level = FeatureLevels.Oldest;
         foreach (var pair in meta)
         {
             var key = pair.Key.Span;
@@ -67,10 +72,23 @@ public static class BackendRows
                     pair.Value.Length % sizeof(ulong) == 0
                         ? pair.Value.ToArray()
                         : throw Malformed(BackendKeys.Meta, key);
+            else if (key.SequenceEqual(BackendKeys.FeatureLevel))
+                level = Math.Max(level, FeatureLevel(pair));
             else
                 _ = Time(pair);
         }
-        return (compacted, incarnations);
+        return (compacted, incarnations, level);
+    }
+
+    static uint FeatureLevel(BackendPair pair)
+    {
+        var level =
+            pair.Value.Length == sizeof(ulong)
+                ? BinaryPrimitives.ReadUInt64BigEndian(pair.Value.Span)
+                : throw Malformed(BackendKeys.Meta, pair.Key.Span);
+        return FeatureLevels.CheckBackup(level) is { } problem
+            ? throw new BackendFormatException(problem)
+            : (uint)level;
     }
 
     /// <summary>Returns the epochs and the gaps that a backend records.</summary>

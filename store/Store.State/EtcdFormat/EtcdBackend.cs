@@ -149,6 +149,7 @@ public static class EtcdBackend
         var wasCompacted = highest > Revision.None;
         yield return new(BackendKeys.ConfState.ToArray(), ConfState(view.View.Cluster));
         yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.GetBytes(view.View.Applied.Value));
+        yield return new(BackendKeys.FeatureLevel.ToArray(), BigEndian.GetBytes((ulong)view.View.Cluster.FeatureLevel));
         if (wasCompacted)
             yield return new(BackendKeys.FinishedCompact.ToArray(), compacted);
         if (Incarnations.Encode(view.View.Cluster) is { Length: > 0 } incarnations)

@@ -105,7 +105,7 @@ public sealed class StateRestore
         IKeyValueEngine engine
     )
     {
-        var (compacted, incarnations) = BackendRows.Meta(read(BackendKeys.Meta));
+        var (compacted, incarnations, featureLevel) = BackendRows.Meta(read(BackendKeys.Meta));
         var tenants = new TenantRestore(read, options, compacted);
         var restore = new StateRestore(engine, tenants)
         {
@@ -125,7 +125,7 @@ public sealed class StateRestore
                 restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
-        return restore.Finish(options, isOwnSnapshot: incarnations is not null) with
+        return restore.Finish(options, featureLevel, isOwnSnapshot: incarnations is not null) with
         {
             Leases = leases,
             DroppedAlarms = read(BackendKeys.Alarm).Count(),
@@ -212,7 +212,7 @@ public sealed class StateRestore
     LeaseInfo LostLease(LeaseId id, byte[] key) =>
         new(id, RestoreOptions.LostLeaseSeconds, 0) { Tenant = tenants.Auth.Tenants.OwnerOf(key)?.Id ?? 0 };
 
-    RestoredState Finish(RestoreOptions options, bool isOwnSnapshot)
+    RestoredState Finish(RestoreOptions options, uint featureLevel, bool isOwnSnapshot)
     {
         var snapshot = Math.Max(latest, compacted);
         var floor = Math.Max(snapshot, options.AboveRevision);
@@ -240,8 +240,9 @@ public sealed class StateRestore
                     Compacted = compacted,
                     Space = space,
                     Hash = batch.Hash,
+                    FeatureLevel = featureLevel,
                 }
-            ).Encode(StateFormat.First)
+            ).Encode()
         );
         Write();
         return new(new(revision), new(snapshot), rows, 0, 0);

@@ -73,7 +73,7 @@ public sealed class ChangeReader
     {
         var view = pinned.View;
         if (
-            identity is not { Protocol: >= LinkProtocol.Min and <= LinkProtocol.Max }
+            identity?.FeatureLevel != view.Cluster.FeatureLevel
             || view.Replication is not { OwnsEpoch: true, Epochs: [.., var epoch] }
         )
             return null;

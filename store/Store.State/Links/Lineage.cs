@@ -61,7 +61,7 @@ public static class Lineage
             Origin = source.Epochs[0].Id,
             Epoch = source.Epochs[^1].Id,
             Tenant = source.Tenant?.Tenants.FirstOrDefault()?.Id ?? 0,
-            Protocol = LinkProtocol.Negotiate(source),
+            FeatureLevel = source.FeatureLevel,
             Incarnation = source.Incarnation,
         };
 

@@ -12,7 +12,7 @@ public sealed class MovePlanner(StateView view, SourceInfo source, long quotaByt
 {
     public LinkPlan Plan(LinkState link)
     {
-        if (LinkProtocol.Check(source) is { } incompatible)
+        if (LinkLevels.CheckSource(view, source) is { } incompatible)
             return incompatible;
         var found = Lineage.IdentityOf(source);
         var known = link.Link.Identity ?? found;
@@ -69,7 +69,7 @@ public sealed class MovePlanner(StateView view, SourceInfo source, long quotaByt
                 "the tenant has already moved away from the source; move it from the cluster that serves it, or, if"
                     + " that cluster is lost and cannot return, run 'store tenant unfence' at the source first"
             );
-        return LinkProtocol.Check(source)
+        return LinkLevels.CheckSource(view, source)
             ?? CheckQuota(existing, existing is null or { State: Protocol.Tenants.TenantState.Moved });
     }
 

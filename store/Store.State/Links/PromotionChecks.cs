@@ -47,7 +47,11 @@ public static class PromotionChecks
         if (survey.PrimaryFor(own) is not { } primary)
             return survey.Failure ?? Problems.Of(ProblemReason.SourceNotReady, "no other site is the primary");
         if (
-            (survey.Duplicate ?? LinkProtocol.Check(primary) ?? Obstacles(view, capacity).FirstOrDefault()) is
+            (
+                survey.Duplicate
+                ?? LinkLevels.CheckSwitchover(view, primary)
+                ?? Obstacles(view, capacity).FirstOrDefault()
+            ) is
             { } problem
         )
             return problem;

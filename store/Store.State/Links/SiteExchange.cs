@@ -30,8 +30,7 @@ public static class SiteExchange
             MemoryBytes = view.ResidentBytes - view.HistoryBytes,
             QuotaBytes = view.SharedData.Total,
             Incarnation = view.Cluster.Incarnation,
-            MinProtocol = LinkProtocol.Min,
-            MaxProtocol = LinkProtocol.Max,
+            FeatureLevel = view.Cluster.FeatureLevel,
             Site = replication.Site,
             Instance = link?.Link.Instance ?? 0,
             // A site keeps its own users until a copy replaces them.

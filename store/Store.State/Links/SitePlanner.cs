@@ -21,7 +21,9 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         if (Own.OwnsEpoch)
             return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed());
         if (survey.PrimaryFor(Own) is { } primary)
-            return LinkProtocol.Check(primary) is { } incompatible ? incompatible : PlanStandby(primary, checksum);
+            return LinkLevels.CheckSource(view, primary) is { } incompatible
+                ? incompatible
+                : PlanStandby(primary, checksum);
         if (survey.Failure is { } failure)
             return failure;
         if (survey.States.FirstOrDefault(site => site.IsSwitchingOver || site.ReachesPrimary) is { } busy)

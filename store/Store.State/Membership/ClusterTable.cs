@@ -1,17 +1,17 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Text;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.Raft.Membership;
 using Store.State.Engine;
+using Store.State.Mvcc;
 
 namespace Store.State.Membership;
 
 /// <summary>
-/// Stores the applied members, removed member IDs, alarms and cluster version. Each change creates a new
+/// Stores the applied members, removed member IDs, alarms and feature level. Each change creates a new
 /// <see cref="View"/>.
 /// </summary>
 sealed class ClusterTable(AppliedBatch batch)
@@ -38,7 +38,6 @@ sealed class ClusterTable(AppliedBatch batch)
                     .Where(row => row.Value is [var value] && value == mark)
                     .Select(row => new NodeId(MetaKeys.ReadNumber(row.Key))),
             ];
-        var version = engine.Get(Table.Meta, MetaKeys.ClusterVersion);
         View = new(
             Rows(MetaKeys.Members)
                 .Select(row => Decode(row.Value))
@@ -51,13 +50,10 @@ sealed class ClusterTable(AppliedBatch batch)
                         MemberID = MetaKeys.ReadNumber(row.Key),
                         Alarm = (AlarmType)row.Key[^1],
                     }),
-            ],
-            version is null ? "" : Encoding.ASCII.GetString(version)
+            ]
         )
         {
-            DowngradeTarget = engine.Get(Table.Meta, MetaKeys.DowngradeTarget) is { } target
-                ? Encoding.ASCII.GetString(target)
-                : "",
+            FeatureLevel = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied)).FeatureLevel,
             Incarnation = engine.Get(Table.Meta, MetaKeys.Incarnation) is { } incarnation
                 ? BinaryPrimitives.ReadUInt64BigEndian(incarnation)
                 : 0,
@@ -131,6 +127,8 @@ sealed class ClusterTable(AppliedBatch batch)
                 Name = attributes.Name,
                 ClientUrls = [.. attributes.ClientUrls],
                 Version = attributes.Version,
+                EtcdVersion = attributes.EtcdVersion,
+                MaxFeatureLevel = attributes.MaxFeatureLevel,
             }
         );
     }
@@ -157,10 +155,14 @@ sealed class ClusterTable(AppliedBatch batch)
             Clear(member, AlarmType.Nospace);
     }
 
-    public void SetVersion(string version)
+    /// <summary>Raises the feature level, which is stored in the <see cref="StateMetadata"/> of the batch.</summary>
+    /// <exception cref="StateFormatException">This member was rolled back just before the level was raised.</exception>
+    public void RaiseFeatureLevel(uint level)
     {
-        batch.Put(Table.Meta, MetaKeys.ClusterVersion, Encoding.ASCII.GetBytes(version));
-        View = View with { Version = version };
+        if (level <= View.FeatureLevel)
+            return;
+        StateFormatException.ThrowIfUnsupported(level);
+        View = View with { FeatureLevel = level };
     }
 
     /// <summary>
@@ -171,16 +173,6 @@ sealed class ClusterTable(AppliedBatch batch)
     {
         batch.Put(Table.Meta, MetaKeys.Incarnation, BigEndian.GetBytes(incarnation));
         View = View with { Incarnation = incarnation };
-    }
-
-    /// <summary>Sets the downgrade target. An empty version ends the downgrade.</summary>
-    public void SetDowngradeTarget(string version)
-    {
-        if (version.Length > 0)
-            batch.Put(Table.Meta, MetaKeys.DowngradeTarget, Encoding.ASCII.GetBytes(version));
-        else
-            batch.Delete(Table.Meta, MetaKeys.DowngradeTarget);
-        View = View with { DowngradeTarget = version };
     }
 
     /// <summary>Raises an alarm. Returns <c>false</c> if it was already active.</summary>
@@ -269,28 +261,35 @@ sealed class ClusterTable(AppliedBatch batch)
         Config = new([.. byRole[false]], [.. byRole[true]]);
     }
 
-    /// <summary>
-    /// Encodes the format byte, the version length, the version and etcd's Member message, in that order.
-    /// </summary>
     static byte[] Encode(ClusterMember member)
     {
-        var message = MemberResponses.ToMessage(member).ToByteArray();
-        return [Format, (byte)member.Version.Length, .. Encoding.ASCII.GetBytes(member.Version), .. message];
+        var record = new MemberRecord
+        {
+            Member = MemberResponses.ToMessage(member),
+            Version = member.Version,
+            EtcdVersion = member.EtcdVersion,
+            MaxFeatureLevel = member.MaxFeatureLevel,
+        };
+        return [Format, .. record.ToByteArray()];
     }
 
     static ClusterMember Decode(byte[] row)
     {
         if (row[0] != Format)
             throw new StateFormatException(row[0], Format);
-        var version = Encoding.ASCII.GetString(row, 2, row[1]);
-        var message = Member.Parser.ParseFrom(row.AsSpan(2 + row[1]));
+        var record = MemberRecord.Parser.ParseFrom(row.AsSpan(1));
+        var member = record.Member;
         return new(
-            new(message.ID),
-            message.Name,
-            [.. message.PeerURLs],
-            [.. message.ClientURLs],
-            message.IsLearner,
-            version
-        );
+            new(member.ID),
+            member.Name,
+            [.. member.PeerURLs],
+            [.. member.ClientURLs],
+            member.IsLearner,
+            record.Version
+        )
+        {
+            EtcdVersion = record.EtcdVersion,
+            MaxFeatureLevel = record.MaxFeatureLevel,
+        };
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
@@ -9,9 +10,7 @@ namespace Store.State.Membership;
 /// <param name="Name">
 /// The member name, which is empty until the member has started and published its attributes.
 /// </param>
-/// <param name="Version">
-/// The etcd version that the member supports, such as "3.6.0". It is empty until it has been published.
-/// </param>
+/// <param name="Version">The StoreCluster version. Like the other versions, it is published with the name.</param>
 public sealed record ClusterMember(
     NodeId Id,
     string Name,
@@ -19,23 +18,41 @@ public sealed record ClusterMember(
     ImmutableArray<string> ClientUrls,
     bool IsLearner,
     string Version
-);
+)
+{
+    /// <summary>The etcd version whose API the member implements, such as "3.6.0".</summary>
+    public string EtcdVersion { get; init; } = "";
+
+    public uint MaxFeatureLevel { get; init; }
+}
 
 /// <summary>
 /// An immutable view of the members, removed members, alarms and versions. It is part of every <see cref="StateView"/>.
 /// </summary>
 /// <param name="Removed">The IDs of removed members, which must never be reused.</param>
 /// <param name="Alarms">The active alarms, sorted by member and type.</param>
-/// <param name="Version">
-/// The cluster version, such as "3.6.0". It is empty until all members have agreed on one.
-/// </param>
 public sealed record ClusterView(
     ImmutableSortedDictionary<NodeId, ClusterMember> Members,
     ImmutableSortedSet<NodeId> Removed,
-    ImmutableArray<AlarmMember> Alarms,
-    string Version
+    ImmutableArray<AlarmMember> Alarms
 )
 {
+    /// <summary>See <see cref="FeatureLevels"/>. It never decreases.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
+
+    /// <summary>The highest feature level that every member, including learners, has published support for.</summary>
+    public uint AvailableLevel =>
+        Math.Max(FeatureLevel, Members.Values.Select(member => member.MaxFeatureLevel).DefaultIfEmpty().Min());
+
+    /// <summary>
+    /// What etcd calls the cluster version: the lowest minor version of the members, such as "3.6.0". It is reported to
+    /// clients and has no other effect. It is empty until a member has published its version.
+    /// </summary>
+    public string EtcdVersion =>
+        Members.Values.Min(member => Version.TryParse(member.EtcdVersion, out var parsed) ? parsed : null) is { } lowest
+            ? $"{lowest.Major}.{lowest.Minor}.0"
+            : "";
+
     /// <summary>
     /// The members whose state has diverged and is being resynced. Each has a CORRUPT alarm that does not affect other
     /// members.
@@ -56,11 +73,6 @@ public sealed record ClusterView(
     /// Whether a member that is needed for quorum has a full disk. In that case, writes that add data are rejected.
     /// </summary>
     public bool IsDiskFull => !Disks.IsEmpty && Disks.ContainsValue(DiskLevel.Full);
-
-    /// <summary>
-    /// The target version of the downgrade in progress, such as "3.6.0", or empty if no downgrade is in progress.
-    /// </summary>
-    public string DowngradeTarget { get; init; } = "";
 
     /// <summary>
     /// A random number that distinguishes this cluster from others with the same ID. As in etcd, cluster IDs are
@@ -91,5 +103,5 @@ public sealed record ClusterView(
     public bool HasCorruptAlarm(NodeId member) =>
         Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == member.Value);
 
-    public static readonly ClusterView Empty = new(ImmutableSortedDictionary<NodeId, ClusterMember>.Empty, [], [], "");
+    public static readonly ClusterView Empty = new(ImmutableSortedDictionary<NodeId, ClusterMember>.Empty, [], []);
 }

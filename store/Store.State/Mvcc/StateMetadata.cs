@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Store.Protocol;
 using Store.Raft;
 using Store.State.Engine;
 
@@ -27,14 +28,13 @@ readonly record struct StateMetadata(
 
     public static readonly StateMetadata New = new(0, 0, 1, -1, default, 0, 0);
 
-    /// <summary>Encodes the metadata row.</summary>
-    /// <param name="format">
-    /// A format that all members can read. See <see cref="StateFormat.ForClusterVersion"/>.
-    /// </param>
-    public byte[] Encode(byte format)
+    /// <summary>The first byte of the row, so that any version can check it before it reads anything else.</summary>
+    public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
+
+    public byte[] Encode()
     {
         var bytes = new byte[Bytes];
-        bytes[0] = format;
+        bytes[0] = (byte)FeatureLevel;
         Span<long> numbers =
         [
             (long)Index,
@@ -58,7 +58,7 @@ readonly record struct StateMetadata(
 
     public static StateMetadata Decode(byte[] bytes)
     {
-        StateFormat.RequireKnown(bytes.Length == 0 ? (byte)0 : bytes[0]);
+        StateFormatException.ThrowIfUnsupported(bytes.FirstOrDefault());
         Invariant.Require(bytes.Length == Bytes);
         long Number(int i) => BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(1 + i * 8));
         return new(
@@ -69,6 +69,9 @@ readonly record struct StateMetadata(
             new(Number(4), Number(5), Number(6)),
             Number(7),
             (ulong)Number(8)
-        );
+        )
+        {
+            FeatureLevel = bytes[0],
+        };
     }
 }

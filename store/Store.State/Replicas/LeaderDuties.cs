@@ -23,7 +23,7 @@ sealed class LeaderDuties
     readonly LeaderLeases leases;
     readonly LeaseExpiry expiry;
     readonly SliceProposer slices;
-    readonly ClusterMetadataUpdater metadata;
+    readonly IncarnationProposer metadata;
     long nextCheckTick;
 
     public LeaderDuties(
@@ -48,7 +48,7 @@ sealed class LeaderDuties
         expiry = new LeaseExpiry(leaseClock, clock, state, proposer);
         leases = new LeaderLeases(leaseClock, expiry, clock, state, proposer);
         slices = new SliceProposer(clock, state, proposer);
-        metadata = new ClusterMetadataUpdater(options, clock, proposer);
+        metadata = new IncarnationProposer(options, clock, proposer);
     }
 
     /// <inheritdoc cref="Replica.LeasesExpired"/>

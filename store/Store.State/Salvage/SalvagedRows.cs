@@ -114,7 +114,7 @@ sealed class SalvagedRows(IKeyValueEngine engine)
 
     StateMachine Open(StateMetadata stateMetadata)
     {
-        Put(Table.Meta, MetaKeys.Applied, stateMetadata.Encode(StateFormat.First));
+        Put(Table.Meta, MetaKeys.Applied, stateMetadata.Encode());
         Write();
         return StateMachine.Open(engine, new());
     }

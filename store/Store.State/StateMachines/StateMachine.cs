@@ -10,7 +10,6 @@ using Store.State.Engine;
 using Store.State.Integrity;
 using Store.State.Keyspaces;
 using Store.State.Leases;
-using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Quotas;
 using Store.State.Requests;
@@ -404,7 +403,10 @@ public sealed class StateMachine
             state.Store.Space,
             state.Quota.RejectedCost,
             batch.Hash
-        );
+        )
+        {
+            FeatureLevel = state.Cluster.View.FeatureLevel,
+        };
 
     void Write()
     {
@@ -416,8 +418,7 @@ public sealed class StateMachine
 
     void WriteBatch(StateMetadata metadata)
     {
-        var format = StateFormat.ForClusterVersion(ClusterVersions.Parse(state.Cluster.View.Version));
-        batch.Writes.Put(Table.Meta, MetaKeys.Applied, metadata.Encode(format));
+        batch.Writes.Put(Table.Meta, MetaKeys.Applied, metadata.Encode());
         engine.Write(batch.Writes);
         batch.Writes.Clear();
     }

@@ -57,6 +57,19 @@ static class GeneralFlags
         ),
         Boolean("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.")
             .WithApply((options, flag) => options with { StrictReconfigCheck = flag.Boolean }),
+        Duration(
+                "auto-finalize-after",
+                "0s",
+                "Finalize an upgrade once all members have run the new version for this long. With 0s, an upgrade can"
+                    + " be rolled back until 'store upgrade finalize' is run. (StoreCluster only)"
+            )
+            .WithApply(
+                (options, flag) =>
+                    options with
+                    {
+                        AutoFinalizeAfter = flag.Duration > TimeSpan.Zero ? flag.Duration : null,
+                    }
+            ),
         Number("max-learners", "1", "Maximum number of learners in the cluster.")
             .WithApply((options, flag) => options with { MaxLearners = flag.InRange(1, 1000) }),
         Boolean(

@@ -39,6 +39,9 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>The etcd cluster that this cluster follows, or <c>null</c> if it is not a shadow.</summary>
     public ShadowOptions? Shadow { get; init; }
 
+    /// <summary>The delay after which an upgrade is finalized, or <c>null</c> if that is done manually.</summary>
+    public TimeSpan? AutoFinalizeAfter { get; init; }
+
     /// <summary>The directory with the credentials for other clusters, or <c>null</c>.</summary>
     public string? ReplicationCredentials { get; init; }
 

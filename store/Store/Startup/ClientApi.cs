@@ -14,6 +14,7 @@ using Store.Api.Maintenance;
 using Store.Api.Methods;
 using Store.Api.Tenants;
 using Store.Api.Tokens;
+using Store.Api.Upgrades;
 using Store.Api.Watches;
 using Store.Config;
 using Store.Debugging;
@@ -76,7 +77,7 @@ static class ClientApi
         var agents = new AgentPool(Time);
         var pacer = new BatchPacer(Time);
         var tenants = new TenantActivity(node, flow, Time);
-        var (role, replication) = StartReplication(
+        var (role, sites, replication) = StartReplication(
             options,
             member,
             flow,
@@ -85,10 +86,19 @@ static class ClientApi
             logger,
             host.Lifetime.ApplicationStopping
         );
+        var upgrades = new UpgradeService(
+            member.Identity,
+            node,
+            () => member.UnreachablePeers,
+            sites.SurveyStandbysAsync
+        );
+        if (options.AutoFinalizeAfter is { } delay)
+            _ = new AutoFinalizer(upgrades, node, Time, logger).RunAsync(delay, host.Lifetime.ApplicationStopping);
         var table = new MethodTable([
             .. Methods(options, member, flow, tenants, access, tokens, agents, pacer, logger),
             .. HistoryMethods.Methods(new MemberHealthHandler(member, () => tls?.CertificateExpiry, Time)),
             .. replication,
+            .. UpgradeMethods.Methods(upgrades),
         ]);
         StartTenantJobs(
             node,
@@ -188,7 +198,7 @@ static class ClientApi
     }
 
     /// <summary>Starts following this cluster's sources, and returns the methods of the replication API.</summary>
-    static (MemberRole Role, RpcMethod[] Methods) StartReplication(
+    static (MemberRole Role, SiteService Sites, RpcMethod[] Methods) StartReplication(
         ServerOptions options,
         StoreNode member,
         FlowController flow,
@@ -215,15 +225,16 @@ static class ClientApi
         LinkMetrics.Observe(node, role, target);
         _ = new LinkRunner(node, target, sources, agents.FindBackedUpRevisionAsync, logger).RunAsync(stopping);
         var links = new LinkService(identity, node, target, sources, role);
+        var sites = new SiteService(links, node, target, sources, role, flow);
         RpcMethod[] methods =
         [
-            .. ReplicationMethods.Methods(links, new SiteService(links, node, target, sources, role, flow)),
+            .. ReplicationMethods.Methods(links, sites),
             .. ReplicationMethods.Methods(
                 new SourceService(identity, node, flow, target, sources),
                 new LinkAuthentication(node, sources)
             ),
         ];
-        return (role, methods);
+        return (role, sites, methods);
     }
 
     static void StartTenantJobs(

@@ -173,7 +173,7 @@ static class PeerPort
                 var now = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
                 return TextAsync($$"""{"OK":true,"Now":"{{now}}"}""" + "\n");
             case "/downgrade/enabled":
-                return TextAsync(loop.View.Cluster.DowngradeTarget.Length > 0 ? "true" : "false");
+                return TextAsync("false");
             case "/health":
                 return loop.Status.Leader.IsNone
                     ? TextAsync(HealthChecks.HealthBody("RAFT NO LEADER"), StatusCodes.Status503ServiceUnavailable)

@@ -7,15 +7,20 @@ namespace Chaos.Tests;
 sealed class FaultSchedule(ChaosCluster cluster, Load load, Random random)
 {
     readonly Dictionary<FaultKind, Queue<Fault>> remaining = [];
+    readonly Queue<Fault> procedure = new(cluster.Options.Procedure);
 
     public async Task RunAsync()
     {
         var history = cluster.History;
         var end = history.Now + cluster.Options.Duration;
-        while (history.Now < end && history.Failures.IsEmpty)
+        for (var round = 0; (history.Now < end || procedure.Count > 0) && history.Failures.IsEmpty; round++)
         {
+            // The whole duration remains for the state that the procedure leaves.
+            if (procedure.Count > 0)
+                end = history.Now + cluster.Options.Duration;
+            var hostFaults = round % 2 == 1 && procedure.TryDequeue(out var step) ? [step] : Draw(FaultKind.Host, 1);
             await Task.WhenAll(
-                InjectAsync(Draw(FaultKind.Host, 1), random.Fork()),
+                InjectAsync(hostFaults, random.Fork()),
                 InjectAsync(Draw(FaultKind.Network, random.Next(2)), random.Fork()),
                 InjectAsync(Draw(FaultKind.Operation, 2), random.Fork())
             );

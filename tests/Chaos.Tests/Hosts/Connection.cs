@@ -27,6 +27,7 @@ sealed class Connection(
         LockReflection.Descriptor,
         HistoryReflection.Descriptor,
         TenantReflection.Descriptor,
+        Store.Protocol.Upgrades.UpgradeReflection.Descriptor,
     }
         .SelectMany(file => file.Services)
         .SelectMany(service => service.Methods)

@@ -14,6 +14,7 @@ sealed class Host : IAsyncDisposable
     {
         this.cluster = cluster;
         Index = index;
+        Executable = cluster.Options.Program;
         DirectoryPath = Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, Name)).FullName;
         // etcd does not sync the rename that installs a snapshot. After a power loss, it then serves its previous
         // database as if that contained the snapshot (seed 819154070).
@@ -33,6 +34,9 @@ sealed class Host : IAsyncDisposable
     public Service Member { get; }
     public Service Agent { get; }
     public FakeWallClock? Clock { get; }
+
+    /// <summary>The program that the member and its agent run the next time they start.</summary>
+    public string Executable { get; set; }
 
     /// <summary>The name in the history. It changes when the member can no longer know what it has served.</summary>
     public string Incarnation => generation == 0 ? Name : $"{Name}.{generation}";
@@ -104,7 +108,7 @@ sealed class Host : IAsyncDisposable
         ]);
 
     ProcessStartInfo Program(string[] arguments) =>
-        new("nsenter", [cluster.Network.EnterOption(Index), cluster.Options.Program, .. arguments])
+        new("nsenter", [cluster.Network.EnterOption(Index), Executable, .. arguments])
         {
             Environment = { ["NO_PROXY"] = "*", ["STORE_STACK_TRACE"] = "1" },
         };

@@ -102,8 +102,9 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
         History.Note($"Restoring the backups with {target}");
         await using var restored = LoopbackCluster.Create(Product.Store, 1, cluster.Certificates);
         var member = restored[0];
+        member.Program = cluster.Hosts[0].Executable;
         var result = Shell.Run(
-            cluster.Options.Program,
+            member.Program,
             "snapshot",
             "restore",
             $"--location={cluster.BackupLocation}",

@@ -124,12 +124,6 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         foreach (var (error, request) in rows)
             await AssertErrorAsync(error, () => calls.CallAsync(request, null));
 
-        await calls.CallAsync(new DowngradeRequest { Action = Downgrade.Enable, Version = "3.6" }, null);
-        // This error is returned once the cluster version has changed to 3.6.
-        await AssertErrorEventuallyAsync(
-            "FailedPrecondition: etcdserver: cluster has a downgrade job in progress",
-            () => calls.CallAsync(new DowngradeRequest { Action = Downgrade.Enable, Version = "3.5" }, null)
-        );
         await calls.CallAsync(
             new AlarmRequest
             {

@@ -82,7 +82,8 @@ static class ErrorTexts
         ["FailedPrecondition: etcdserver: cluster ID mismatch"] = "etcd defines this error but never returns it",
         ["FailedPrecondition: etcdserver: not capable"] = "applies only to clusters with members older than etcd 3.0",
         ["FailedPrecondition: etcdserver: cluster version not found during downgrade"] =
-            "members have a cluster version before they serve clients",
+            "no downgrade target is valid, because the feature level decides about a rollback",
+        ["FailedPrecondition: etcdserver: cluster has a downgrade job in progress"] = "a downgrade is never started",
         ["Unavailable: etcdserver: leader changed"] =
             "reads continue under the next leader; ReplicaTests covers a read that times out during the change",
         ["Unavailable: etcdserver: request timed out, waiting for the applied index took too long"] =

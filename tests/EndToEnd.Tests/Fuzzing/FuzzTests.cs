@@ -29,7 +29,6 @@ public sealed class FuzzTests(ITestOutputHelper output)
         "MemberPromote",
         "Alarm",
         "AuthEnable",
-        "Downgrade",
         "MoveLeader",
     ];
 
@@ -48,6 +47,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
             Store.Protocol.History.HistoryReflection.Descriptor,
             Store.Protocol.Tenants.TenantReflection.Descriptor,
             Store.Protocol.Replication.ReplicationReflection.Descriptor,
+            Store.Protocol.Upgrades.UpgradeReflection.Descriptor,
             Store.Protocol.V3lockpb.LockReflection.Descriptor,
             Store.Protocol.V3electionpb.ElectionReflection.Descriptor,
         }

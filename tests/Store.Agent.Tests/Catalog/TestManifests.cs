@@ -23,7 +23,7 @@ static class TestManifests
     static Manifest Of(BackupKind kind, long from, long to, double at, long compacted) =>
         new()
         {
-            Format = Manifest.CurrentFormat,
+            FeatureLevel = Protocol.FeatureLevels.Newest,
             Id = BackupName.NewId(Time(at), (uint)to),
             History = "history",
             Kind = kind,

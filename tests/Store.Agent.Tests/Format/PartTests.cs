@@ -65,6 +65,18 @@ public sealed class PartTests
         }
     }
 
+    /// <summary>Retention pauses while a backup is temporarily unreadable, and not if it is damaged.</summary>
+    [Fact]
+    public void A_manifest_of_a_higher_feature_level_is_not_mistaken_for_a_damaged_one()
+    {
+        var text = SignedJson.Write("""{ "featureLevel": 200, "kind": "differential" }""", Key);
+
+        var error = Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, Key));
+
+        Assert.True(error.IsTemporarilyUnreadable);
+        Assert.Contains("feature level 200", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_error_for_a_manifest_with_a_different_key_names_the_required_key()
     {

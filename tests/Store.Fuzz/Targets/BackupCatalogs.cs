@@ -83,7 +83,7 @@ sealed class BackupCatalogs : Parser
     static Manifest Sample(long from, long to) =>
         new()
         {
-            Format = Manifest.CurrentFormat,
+            FeatureLevel = Protocol.FeatureLevels.Newest,
             Id = BackupName.NewId(Start.AddMinutes(to), 1),
             Kind = from == 0 ? BackupKind.Full : BackupKind.Incremental,
             ClusterId = BackupName.FormatId(1),

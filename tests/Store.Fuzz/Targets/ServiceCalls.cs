@@ -21,16 +21,7 @@ sealed class ServiceCalls : Parser
     /// The methods that are slow by design, connect to other hosts, or would legitimately cause the member to reject
     /// all later calls.
     /// </summary>
-    static readonly string[] Excluded =
-    [
-        "MemberAdd",
-        "MemberPromote",
-        "AuthEnable",
-        "Downgrade",
-        "Alarm",
-        "Defragment",
-        "Follow",
-    ];
+    static readonly string[] Excluded = ["MemberAdd", "MemberPromote", "AuthEnable", "Alarm", "Defragment", "Follow"];
 
     /// <summary>The methods that wait for other clients. Calls to them are canceled after a few milliseconds.</summary>
     static readonly string[] Blocking = ["Watch", "Lock", "Campaign", "Observe"];
@@ -50,6 +41,7 @@ sealed class ServiceCalls : Parser
             .Append(Protocol.History.HistoryService.Descriptor)
             .Append(Protocol.Tenants.TenantService.Descriptor)
             .Append(Protocol.Replication.ReplicationService.Descriptor)
+            .Append(Protocol.Upgrades.UpgradeService.Descriptor)
             .SelectMany(service => service.Methods)
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);

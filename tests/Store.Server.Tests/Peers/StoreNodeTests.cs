@@ -103,9 +103,10 @@ public sealed class StoreNodeTests
     {
         await using var cluster = await StartAsync(3);
         await Wait.UntilAsync(
-            () => cluster[0].Loop.View.Cluster.Version == "3.7.0",
-            description: "the cluster version is set"
+            () => cluster[0].Loop.View.Cluster.Members.Values.All(member => member.MaxFeatureLevel > 0),
+            description: "all members have published their versions"
         );
+        Assert.Equal("3.7.0", cluster[0].Loop.View.Cluster.EtcdVersion);
         Assert.All(cluster[0].Loop.View.Cluster.Members.Values, member => Assert.Single(member.ClientUrls));
     }
 

@@ -36,20 +36,6 @@ public sealed class ClientCompatibilityTests
         }
     }
 
-    /// <summary>The response omits the patch number, although other APIs include it in the cluster version.</summary>
-    [Fact]
-    public async Task Downgrade_validation_returns_the_cluster_version_in_the_format_of_etcd()
-    {
-        await using var store = await MemberProcess.StartSingleAsync();
-        await Wait.UntilAsync(() => store.Log().Contains("set initial cluster version", StringComparison.Ordinal));
-        using var channel = GrpcChannel.ForAddress(store.ClientUrl);
-        var response = await new Maintenance.MaintenanceClient(channel).DowngradeAsync(
-            new() { Action = DowngradeRequest.Types.DowngradeAction.Validate, Version = "3.6" },
-            cancellationToken: Token
-        );
-        Assert.Equal("3.7", response.Version);
-    }
-
     [Fact]
     public async Task A_watch_client_that_half_closes_its_connection_gets_a_graceful_close()
     {

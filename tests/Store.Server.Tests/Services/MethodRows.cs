@@ -19,6 +19,7 @@ static class MethodRows
                 typeof(TenantMethods),
                 typeof(HistoryMethods),
                 typeof(Store.Replication.Service.ReplicationMethods),
+                typeof(Store.Api.Upgrades.UpgradeMethods),
             }
             from rows in type.GetMethods(BindingFlags.Public | BindingFlags.Static)
             where rows.Name == nameof(EtcdMethods.Methods)

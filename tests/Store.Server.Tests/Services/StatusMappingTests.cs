@@ -63,14 +63,15 @@ public class StatusMappingTests
         StoreError.FenceRejected,
         StoreError.InvalidBatch,
         StoreError.RoleTenantsDisabled,
+        StoreError.FeatureLevelUnsupported,
     ];
 
     [Fact]
     public void Every_error_has_a_unique_message_and_a_status_code()
     {
         var rows = Enum.GetValues<StoreError>().Except(NonEtcdErrors).Select(StatusMapping.ToStatus).ToList();
-        Assert.Equal(64, rows.Count);
-        Assert.Equal(64, rows.Select(r => r.Detail).Distinct().Count());
+        Assert.Equal(62, rows.Count);
+        Assert.Equal(62, rows.Select(r => r.Detail).Distinct().Count());
         Assert.All(rows, row => Assert.StartsWith("etcdserver: ", row.Detail, StringComparison.Ordinal));
         Assert.DoesNotContain(rows, row => row.StatusCode is StatusCode.OK or StatusCode.Internal);
     }
@@ -135,8 +136,6 @@ public class StatusMappingTests
         FailedPrecondition etcdserver: bad leader transferee
         InvalidArgument    etcdserver: wrong downgrade target version format
         InvalidArgument    etcdserver: invalid downgrade target version
-        FailedPrecondition etcdserver: cluster version not found during downgrade
-        FailedPrecondition etcdserver: cluster has a downgrade job in progress
         FailedPrecondition etcdserver: no inflight downgrade job
         Unknown            etcdserver: unknown method
         Cancelled          etcdserver: request canceled
@@ -157,7 +156,7 @@ public class StatusMappingTests
             .Select(StatusMapping.ToStatus)
             .Select(row => $"{row.StatusCode} {row.Detail}")
             .Order(StringComparer.Ordinal);
-        Assert.Equal(64, expected.Count);
+        Assert.Equal(62, expected.Count);
         Assert.Equal(expected, found);
     }
 

@@ -137,6 +137,7 @@ static class IsolationCases
         .. Names("TenantService", "Create Update Get List Delete Configure Restore Export Import"),
         .. Names("ReplicationService", "Status Follow Promote Cancel Rejoin LostWrites AuthorizeMove EraseHistory"),
         .. Names("ReplicationSource", "Describe Copy Pull Digest Fence Unfence Revoke Epochs"),
+        .. Names("UpgradeService", "Status Finalize"),
     ];
 
     /// <summary>Returns a valid request for a denied RPC, which names the victim in every string field.</summary>

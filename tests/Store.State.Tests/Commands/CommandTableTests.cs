@@ -5,7 +5,6 @@ using Google.Protobuf.Reflection;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.State.Commands;
-using Store.State.Engine;
 using Xunit;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
@@ -20,9 +19,8 @@ public sealed class CommandTableTests
         Operation.LeaseCheckpoint,
         Operation.Alarm,
         Operation.MemberAttributes,
-        Operation.ClusterVersion,
+        Operation.Finalize,
         Operation.Divergence,
-        Operation.Downgrade,
         Operation.TokenGrant,
         Operation.DiskSpace,
         Operation.RevisionTime,
@@ -56,7 +54,7 @@ public sealed class CommandTableTests
     public void Every_row_has_a_known_feature_level_and_fits_into_the_mask_of_applied_operations() =>
         Assert.All(CommandTable.Rows, row =>
         {
-            Assert.InRange(row.FeatureLevel, StateFormat.First, StateFormat.Newest);
+            Assert.InRange(row.FeatureLevel, Protocol.FeatureLevels.First, Protocol.FeatureLevels.Newest);
             Assert.InRange((int)row.Operation, 1, 63);
         });
 
@@ -67,7 +65,10 @@ public sealed class CommandTableTests
         var row = CommandTable.TypeOf(put);
 
         Assert.Equal(StoreError.None, CommandTable.CheckProposal(view, put, row));
-        Assert.Equal(StoreError.UnknownMethod, CommandTable.CheckProposal(view, put, row with { FeatureLevel = 2 }));
+        Assert.Equal(
+            StoreError.UnknownMethod,
+            CommandTable.CheckProposal(view, put, row with { FeatureLevel = view.Cluster.FeatureLevel + 1 })
+        );
     }
 
     [Fact]
@@ -106,7 +107,7 @@ public sealed class CommandTableTests
     {
         // An empty transaction and a lease without keys need no permission, as in etcd.
         Operation[] harmless = [Operation.Txn, Operation.LeaseGrant, Operation.LeaseRevoke];
-        Operation[] administrative = [Operation.Alarm, Operation.Downgrade];
+        Operation[] administrative = [Operation.Alarm, Operation.Finalize];
         AssertExceptions([.. Local.Except(administrative), .. harmless], StoreError.PermissionDenied, machine =>
         {
             machine.Run(new() { UserAdd = new() { Name = "root" } });

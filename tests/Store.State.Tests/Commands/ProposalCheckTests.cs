@@ -86,14 +86,7 @@ public sealed class ProposalCheckTests
         Assert.NotNull(Validate(new() { Username = "u", Put = new() }));
         Assert.NotNull(Validate(new() { Txn = new() { Success = { new RequestOp() } } }));
         Assert.NotNull(Validate(new() { Divergence = new() { MemberId = 1 } }));
-        Assert.NotNull(
-            Validate(
-                new()
-                {
-                    MemberAttributes = new() { MemberId = 1, Version = new('3', 300) },
-                }
-            )
-        );
+        Assert.NotNull(Validate(new() { Finalize = new() { FeatureLevel = Protocol.FeatureLevels.Newest + 1 } }));
         Assert.NotNull(ProposalCheck.Validate(new(EntryKind.Normal, default), MaxOperations));
         Assert.NotNull(ProposalCheck.Validate(new(EntryKind.Normal, new byte[] { 0xff, 0xff }), MaxOperations));
         var removal = Machine.Entry(1, ConfigChangeKind.Remove, 1);

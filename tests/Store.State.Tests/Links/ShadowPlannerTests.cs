@@ -41,7 +41,7 @@ public sealed class ShadowPlannerTests
             Checksum = Checksum,
             Bytes = 1_000,
             SnapshotBytes = 3_000,
-            MaxProtocol = LinkProtocol.Max,
+            FeatureLevel = Protocol.FeatureLevels.Oldest,
         };
 
     public static TheoryData<string> Restores => ["another ID", "an earlier revision", "a bump", "another checksum"];

@@ -389,15 +389,23 @@ public sealed class SiteStateTests
     }
 
     [Fact]
-    public void Sites_use_their_highest_common_protocol_and_report_if_there_is_none()
+    public void A_standby_stops_following_a_primary_at_a_higher_feature_level()
     {
-        var newer = new SourceInfo(a.State) { MaxProtocol = LinkProtocol.Max + 1 };
-        Assert.Equal(LinkProtocol.Max, Lineage.IdentityOf(newer).Protocol);
-        Assert.Null(b.Plan(newer).Problem);
+        var finalized = new SourceInfo(a.State) { FeatureLevel = b.State.FeatureLevel + 1 };
 
-        newer.MinProtocol = newer.MaxProtocol;
+        Assert.Null(b.Plan(a.State).Problem);
+        Assert.Equal(ProblemReason.IncompatibleVersion, b.Plan(finalized).Problem?.Reason);
+    }
 
-        Assert.Equal(ProblemReason.IncompatibleVersion, b.Plan(newer).Problem?.Reason);
+    [Fact]
+    public void A_source_sends_nothing_to_a_session_that_began_at_another_feature_level()
+    {
+        using var pinned = a.Machine.View.Pin();
+        var identity = Lineage.IdentityOf(a.State);
+
+        Assert.NotNull(ChangeReader.Open(pinned, identity));
+        identity.FeatureLevel--;
+        Assert.Null(ChangeReader.Open(pinned, identity));
     }
 
     static SiteMachine WithTenant()

@@ -1,7 +1,6 @@
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
 using Store.Raft.Membership;
-using Store.State.Membership;
 using Xunit;
 
 namespace Store.State.Tests;
@@ -40,7 +39,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Member_attributes_and_the_cluster_version_survive_a_restart()
+    public void Member_attributes_survive_a_restart()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://a");
@@ -52,7 +51,9 @@ public sealed class MembershipTests
                     MemberId = 1,
                     Name = "one",
                     ClientUrls = { "http://x" },
-                    Version = "3.6.0",
+                    Version = "0.1.0",
+                    EtcdVersion = "3.6.4",
+                    MaxFeatureLevel = 7,
                 },
             }
         );
@@ -62,51 +63,12 @@ public sealed class MembershipTests
                 MemberAttributes = new() { MemberId = 2, Name = "stranger" },
             }
         );
-        machine.Run(new() { ClusterVersion = new() { Version = "3.6.0" } });
         machine.Reopen();
         var member = Assert.Single(machine.View.Cluster.Members.Values);
-        Assert.Equal(("one", "3.6.0"), (member.Name, member.Version));
+        Assert.Equal(("one", "0.1.0", 7u), (member.Name, member.Version, member.MaxFeatureLevel));
         Assert.Equal(["http://x"], member.ClientUrls);
-        Assert.Equal("3.6.0", machine.View.Cluster.Version);
+        Assert.Equal("3.6.0", machine.View.Cluster.EtcdVersion);
     }
-
-    [Fact]
-    public void A_downgrade_must_target_the_previous_minor_version_and_only_one_can_be_in_progress()
-    {
-        var machine = new Machine();
-        Assert.Equal(StoreError.DowngradeClusterVersionNotFound, Downgrades.Check(machine.View.Cluster, "3.7.0"));
-        machine.Run(new() { ClusterVersion = new() { Version = "3.8.0" } });
-        Assert.Equal(
-            StoreError.InvalidDowngradeTargetVersion,
-            machine.Run(new() { Downgrade = new() { Version = "3.6.0" } }).Error
-        );
-        Assert.Equal(
-            StoreError.InvalidDowngradeTargetVersion,
-            machine.Run(new() { Downgrade = new() { Version = "3.8.0" } }).Error
-        );
-        Assert.Equal(StoreError.NoInflightDowngrade, machine.Run(new() { Downgrade = new() }).Error);
-        Assert.Equal(StoreError.None, machine.Run(new() { Downgrade = new() { Version = "3.7.0" } }).Error);
-        Assert.Equal(
-            StoreError.DowngradeInProgress,
-            machine.Run(new() { Downgrade = new() { Version = "3.7.0" } }).Error
-        );
-        machine.Reopen();
-        Assert.Equal("3.7.0", machine.View.Cluster.DowngradeTarget);
-        Assert.Equal(StoreError.None, machine.Run(new() { Downgrade = new() }).Error);
-        machine.Reopen();
-        Assert.Equal("", machine.View.Cluster.DowngradeTarget);
-    }
-
-    [Theory]
-    [InlineData("3.7", "3.7.0")]
-    [InlineData("3.7.5", "3.7.0")]
-    [InlineData("3", null)]
-    [InlineData("", null)]
-    [InlineData("3.7.0.1", null)]
-    [InlineData("3.x.0", null)]
-    [InlineData("-3.7.0", null)]
-    public void A_downgrade_target_is_normalized_to_its_minor_version(string text, string? expected) =>
-        Assert.Equal(expected, Downgrades.Normalize(text));
 
     /// <summary>
     /// If too many members were marked as diverged, they could all wait forever for a healthy member to resync from.

@@ -123,7 +123,7 @@ public sealed class ReplayTests
         var machine = new Machine();
         // The command contains the request ID and an empty message in field 60.
         var entry = new Entry(new(1), new(1), EntryKind.Normal, new byte[] { 0x08, 1, 0xe2, 3, 0 });
-        var error = Assert.Throws<InvariantException>(() => machine.State.Apply([entry]));
+        var error = Assert.Throws<StateFormatException>(() => machine.State.Apply([entry]));
         Assert.Contains("newer version", error.Message, StringComparison.Ordinal);
     }
 
@@ -135,16 +135,6 @@ public sealed class ReplayTests
             {
                 "empty transaction operation",
                 Machine.Entry(2, new() { Txn = new() { Success = { new RequestOp() } } })
-            },
-            {
-                "oversized version string",
-                Machine.Entry(
-                    2,
-                    new()
-                    {
-                        MemberAttributes = new() { MemberId = 1, Version = new('3', 300) },
-                    }
-                )
             },
             { "malformed membership change", new(new(1), new(2), EntryKind.ConfigChange, new byte[] { 99 }) },
             { "malformed member", Change(ConfigChangeKind.Update, [0xff, 0xff]) },

@@ -18,8 +18,12 @@ public static class Binaries
             "build store/Store, or set STORE_BIN to the path of a store executable"
         );
 
-    /// <summary>A build of the store that uses the next version of the on-disk format.</summary>
-    public static string NextStore => RequireFile(Repository.At("out/store-next/store"), "run `make next-format`");
+    /// <summary>The native store of the last release.</summary>
+    public static string PreviousStore =>
+        RequireFile(Repository.At("out/store-previous/store"), "run `make upgrade-binaries`");
+
+    /// <summary>The store under test with an additional feature level, which simulates the next release.</summary>
+    public static string NextStore => RequireFile(Repository.At("out/store-next/store"), "run `make upgrade-binaries`");
 
     public static string Etcd => Path.Combine(EtcdDirectory, "etcd");
 

@@ -97,7 +97,8 @@ public sealed class LoopbackSite : IAsyncDisposable
     /// <summary>Runs <c>store erase-history</c> as root.</summary>
     public Task<ShellResult> TryEraseHistoryAsync() => StoreAsync("erase-history --yes", input: null);
 
-    Task<ShellResult> StoreAsync(string line, string? input) =>
+    /// <summary>Runs any <c>store</c> command as root.</summary>
+    public Task<ShellResult> StoreAsync(string line, string? input = null) =>
         Shell.RunAsync(Member.Program, [.. line.Split(' '), .. Root.Flags], null, Wait.DefaultTimeout, input);
 
     /// <summary>Runs a <c>store standby</c> command that must succeed, and returns its output.</summary>

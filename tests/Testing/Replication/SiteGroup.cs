@@ -31,9 +31,15 @@ public sealed class SiteGroup : IAsyncDisposable
     public static Task<SiteGroup> StartAsync(params string[] flags) => StartAsync([1, 1], flags);
 
     /// <summary>Starts empty sites, and waits until every standby has the primary's users.</summary>
-    public static async Task<SiteGroup> StartAsync(IEnumerable<int> sizes, params string[] flags)
+    public static Task<SiteGroup> StartAsync(IEnumerable<int> sizes, params string[] flags) =>
+        StartAsync(sizes, Binaries.Store, flags);
+
+    /// <inheritdoc cref="StartAsync(IEnumerable{int}, string[])"/>
+    public static async Task<SiteGroup> StartAsync(IEnumerable<int> sizes, string program, IReadOnlyList<string> flags)
     {
-        var group = new SiteGroup(sizes, flags);
+        var group = new SiteGroup(sizes, [.. flags]);
+        foreach (var member in group.All.SelectMany(site => site.Cluster.Members))
+            member.Program = program;
         try
         {
             await Task.WhenAll(group.All.Select(site => site.StartAsync()));

@@ -65,7 +65,8 @@ public sealed class UserClient : IDisposable
     public static UserClient FromToken(string url, string token) =>
         new(user: "", GrpcChannel.ForAddress(url, new() { MaxReceiveMessageSize = null }), token, flags: []);
 
-    internal static async Task<UserClient> ConnectAsync(
+    /// <summary>Connects with a certificate, or without one with <see cref="TenantCluster.PasswordOf"/>.</summary>
+    public static async Task<UserClient> ConnectAsync(
         MemberProcess member,
         string user,
         ClusterCertificates? certificates,

@@ -26,7 +26,7 @@ public enum Shard
     ManyHostileTenants,
     Memory,
     Backups,
-    Migration,
+    Upgrades,
     Fuzzing,
     KubernetesOperator,
     KubernetesRepair,

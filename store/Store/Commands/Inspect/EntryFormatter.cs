@@ -46,7 +46,7 @@ static class EntryFormatter
             Operation.LeaseGrant => $"{name} {command.LeaseGrant.ID:x} for {command.LeaseGrant.TTL} s",
             Operation.LeaseRevoke => $"{name} {command.LeaseRevoke.ID:x}",
             Operation.MemberAttributes => $"{name} {command.MemberAttributes.Name}",
-            Operation.ClusterVersion => $"{name} {command.ClusterVersion.Version}",
+            Operation.Finalize => $"{name} feature level {command.Finalize.FeatureLevel}",
             _ => name,
         };
     }
