@@ -341,10 +341,11 @@ public sealed class StoreNode : IAsyncDisposable
 
     /// <summary>
     /// Publishes this member's name, client URLs and version to the cluster, and retries until they are applied.
+    /// It does so at every start, because the stored state may precede the attributes of the previous process.
     /// </summary>
     async Task PublishAttributesAsync()
     {
-        while (!IsPublished())
+        while (true)
         {
             var attributes = new MemberAttributes
             {
@@ -360,16 +361,16 @@ public sealed class StoreNode : IAsyncDisposable
             if (reply.Error == StoreError.Stopped)
                 return;
             if (reply.Error == StoreError.None && IsPublished())
-                NodeLog.AttributesPublished(
-                    logger,
-                    Identity.MemberId.ToString(),
-                    $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
-                    Identity.ClusterId.ToString("x"),
-                    GoDuration.Format(options.RequestTimeout)
-                );
-            else
-                await Task.Delay(PublishRetryDelay, time, stopping.Token);
+                break;
+            await Task.Delay(PublishRetryDelay, time, stopping.Token);
         }
+        NodeLog.AttributesPublished(
+            logger,
+            Identity.MemberId.ToString(),
+            $"{{Name:{options.Name} ClientURLs:[{string.Join(' ', options.AdvertiseClientUrls)}]}}",
+            Identity.ClusterId.ToString("x"),
+            GoDuration.Format(options.RequestTimeout)
+        );
     }
 
     bool IsPublished() =>

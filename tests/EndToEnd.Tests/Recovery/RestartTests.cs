@@ -18,6 +18,24 @@ public sealed partial class RestartTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>
+    /// After a crash, the rest of the log can replace the stored attributes. A member that relied on them kept the
+    /// version of an earlier rollback (seed 580902681 of the upgrade in the chaos suite).
+    /// </summary>
+    [Fact]
+    public async Task A_member_publishes_its_attributes_even_if_its_stored_state_has_the_same_ones()
+    {
+        const string published = "published local member";
+        await using var member = await MemberProcess.StartSingleAsync();
+        await member.WaitForLogAsync(published);
+        await member.StopAsync();
+        var logLength = member.Log().Length;
+
+        member.Start();
+
+        await member.WaitForLogAsync(published, logLength, TimeSpan.FromSeconds(30));
+    }
+
+    /// <summary>
     /// Startup time depends on the build and the machine, so the test checks only that a follower does not take much
     /// longer than a standalone member. The fastest of several restarts is used for the comparison.
     /// </summary>
