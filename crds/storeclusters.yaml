@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "6e335c7c5f80d6f5"
+    storecluster.io/schema-hash: "0cab70fdc21dbb40"
 spec:
   group: storecluster.io
   names:
@@ -620,44 +620,6 @@ spec:
                           message: bootstrap.restore is immutable; create another StoreCluster to restore different data. The field can be removed after the cluster has bootstrapped
                       description: Bootstraps the cluster from a backup. If omitted, the cluster starts empty.
                       nullable: true
-                    etcd:
-                      type: object
-                      properties:
-                        endpoints:
-                          type: array
-                          items:
-                            type: string
-                            pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
-                            x-kubernetes-validations:
-                              - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
-                                message: "must have a valid format, such as https://etcd-0.etcd.shop.svc:2379"
-                            maxLength: 300
-                          description: "Client URLs of the etcd members, such as https://etcd-0.etcd.shop.svc:2379. If one does not respond, the next is tried."
-                          x-kubernetes-list-type: set
-                          x-kubernetes-validations:
-                            - rule: "size(self) > 0"
-                              message: must list at least one etcd client URL
-                          maxItems: 64
-                        credentialsSecretRef:
-                          type: object
-                          properties:
-                            name:
-                              type: string
-                              description: "Name of an object in the same namespace. Example: payments."
-                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
-                              x-kubernetes-validations:
-                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: must have a valid format, such as payments
-                              maxLength: 253
-                          required:
-                            - name
-                          description: "The Secret in the same namespace that contains the etcd credentials: ca.crt, tls.crt and tls.key if etcd uses TLS, and etcd-root-password if authentication is enabled."
-                        switchOver:
-                          type: boolean
-                          description: While false, the cluster copies the data from etcd and replicates later writes, but does not serve clients. Setting it to true stops writes to etcd, copies the remaining changes, and starts serving. The switchover takes seconds once Ready is True.
-                      required:
-                        - endpoints
-                      description: Migrates from a running etcd cluster. The new cluster copies the data from etcd, replicates later writes, and takes over from etcd when switchOver is set.
                     existingBackups:
                       type: string
                       description: "What a cluster that would start empty does if spec.backup.target already contains backups. With Fail, it does not start. With Restore, it restores the latest backup of the StoreCluster with this namespace and name, so one manifest both creates and rebuilds the cluster. With Ignore, it starts empty without checking the target. This field can be changed at any time. Default: Fail. One of: Fail, Restore, Ignore."
@@ -674,9 +636,6 @@ spec:
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       nullable: true
-                  x-kubernetes-validations:
-                    - rule: "!has(self.restore) || !has(self.etcd)"
-                      message: bootstrap can set only one of 'restore' and 'etcd'
                   description: The source of the cluster's initial data. If omitted, the cluster starts empty. This field is immutable, but can be removed after the cluster has bootstrapped.
                   nullable: true
                 replicas:
@@ -3524,15 +3483,15 @@ spec:
                               workingDir:
                                 type: string
                             x-kubernetes-validations:
-                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
-                                message: an additional container must set 'image'; the 'store', 'backup-agent', 'restore' and 'migrate' containers must not set it, because they use spec.image
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
+                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore'])) == has(self.image)"
+                                message: an additional container must set 'image'; the 'store', 'backup-agent' and 'restore' containers must not set it, because they use spec.image
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !(has(self.command) || has(self.args))"
                                 message: the operator sets the command and args of this container; pass flags to the store in spec.server.extraArgs
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
                                 message: the operator manages the restartPolicy and terminationMessagePolicy of this container; remove them
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
                                 message: Services and probes refer to the operator's ports by name; remove 'name' and 'protocol' from these ports
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
                                 message: /app, /data and /etc/store contain the store's binaries, data and credentials; choose another mountPath
                               - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
                                 message: "ETCD_* and STORE_* environment variables could conflict with the operator's flags; use spec.server.extraArgs"
@@ -4280,15 +4239,15 @@ spec:
                               workingDir:
                                 type: string
                             x-kubernetes-validations:
-                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
-                                message: an additional container must set 'image'; the 'store', 'backup-agent', 'restore' and 'migrate' containers must not set it, because they use spec.image
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
+                              - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore'])) == has(self.image)"
+                                message: an additional container must set 'image'; the 'store', 'backup-agent' and 'restore' containers must not set it, because they use spec.image
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !(has(self.command) || has(self.args))"
                                 message: the operator sets the command and args of this container; pass flags to the store in spec.server.extraArgs
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
                                 message: the operator manages the restartPolicy and terminationMessagePolicy of this container; remove them
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
                                 message: Services and probes refer to the operator's ports by name; remove 'name' and 'protocol' from these ports
-                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
+                              - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
                                 message: /app, /data and /etc/store contain the store's binaries, data and credentials; choose another mountPath
                               - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
                                 message: "ETCD_* and STORE_* environment variables could conflict with the operator's flags; use spec.server.extraArgs"
@@ -5323,7 +5282,7 @@ spec:
                                     type: string
                                 nullable: true
                             x-kubernetes-validations:
-                              - rule: "!self.name.matches('^(data|switch-over|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|ca|authorization|volume|key))$')"
+                              - rule: "!self.name.matches('^(data|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|ca|authorization|volume|key))$')"
                                 message: this volume name is reserved for the store's data or credentials; choose another name
                             required:
                               - name
@@ -5337,11 +5296,11 @@ spec:
                           message: hostname and subdomain are set by the StatefulSet, and members use them to find each other; remove them
                         - rule: "!has(self.activeDeadlineSeconds) && (!has(self.restartPolicy) || self.restartPolicy == 'Always')"
                           message: members must run indefinitely; remove activeDeadlineSeconds and restartPolicy
-                        - rule: "!has(self.containers) || self.containers.all(c, !(c.name in ['restore', 'migrate']))"
-                          message: "'restore' and 'migrate' are init containers that the operator manages; move the entry to initContainers or rename it"
+                        - rule: "!has(self.containers) || self.containers.all(c, !(c.name in ['restore']))"
+                          message: "'restore' is an init container that the operator manages; move the entry to initContainers or rename it"
                         - rule: "!has(self.initContainers) || self.initContainers.all(c, !(c.name in ['store', 'backup-agent']))"
                           message: "'store' and 'backup-agent' are containers that the operator manages; move the entry to the 'containers' list or rename it"
-                      description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see 'kubectl explain pod.spec'. It is merged into the operator's pod spec like a strategic merge patch. The operator manages the 'store' and 'backup-agent' containers and the 'restore' and 'migrate' init containers. An entry with one of these names modifies that container, except for its image, command and args. Other entries are added."
+                      description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see 'kubectl explain pod.spec'. It is merged into the operator's pod spec like a strategic merge patch. The operator manages the 'store' and 'backup-agent' containers and the 'restore' init container. An entry with one of these names modifies that container, except for its image, command and args. Other entries are added."
                       nullable: true
                   description: A pod template, as in a StatefulSet, that is merged into the member pods.
                   nullable: true
@@ -5354,7 +5313,7 @@ spec:
                   message: server.quota must not exceed half of storage.size (default 8Gi), because a member needs room for a second copy to catch up; lower the quota or raise the size
                 - rule: "!has(self.shadow) || !(has(self.tenants) || (has(self.replication) && has(self.replication.sites)))"
                   message: a shadow cannot have tenants or replication.sites; add them after the switchover, when you remove spec.shadow
-                - rule: "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore) || has(self.bootstrap.etcd) || (has(self.bootstrap.existingBackups) && self.bootstrap.existingBackups == 'Restore'))"
+                - rule: "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore) || (has(self.bootstrap.existingBackups) && self.bootstrap.existingBackups == 'Restore'))"
                   message: a shadow gets its data from etcd; remove spec.shadow, or the source in spec.bootstrap
               description: The desired state of the cluster. The operator never modifies it.
               default:
@@ -5372,7 +5331,7 @@ spec:
                   description: The generation of the spec that this status describes.
                 phase:
                   type: string
-                  description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Shadow, Fenced, Invalid or Deleting. Automation should read conditions."
+                  description: "A summary for display: Pending, Bootstrapping, Restoring, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Shadow, Fenced, Invalid or Deleting. Automation should read conditions."
                 operator:
                   type: string
                   description: The operator installation that manages this cluster, identified by the namespace and name of its Lease, such as store-system/store-operator. If there are several installations, each namespace is managed by only one of them.
@@ -5808,33 +5767,6 @@ spec:
                   required:
                     - role
                   description: The cluster's role and the progress of replication. Present if the cluster is or was part of a standby pair.
-                etcd:
-                  type: object
-                  properties:
-                    clusterID:
-                      type: string
-                      description: Cluster ID of the source etcd cluster, in hexadecimal.
-                    revision:
-                      type: integer
-                      format: int64
-                      description: The current revision of the source etcd cluster.
-                    copiedRevision:
-                      type: integer
-                      format: int64
-                      description: The latest revision that has been copied. Absent until the initial copy exists.
-                    lagRevisions:
-                      type: integer
-                      format: int64
-                      description: Number of revisions that have not been copied yet.
-                    lagSeconds:
-                      type: integer
-                      format: int64
-                      description: Replication lag in seconds. All writes older than this have been copied.
-                    observationTime:
-                      type: string
-                      format: date-time
-                      description: Time at which these values were observed. Unless other fields change, they are updated at most every 30 seconds.
-                  description: Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.
                 formerClusterID:
                   type: string
                   description: ID of the cluster that the latest StoreRestore replaced. Its backups are stored under this ID.

@@ -4,7 +4,6 @@ using Operator.Api.Schema;
 namespace Operator.Api;
 
 /// <summary>Specifies the initial data of a cluster. It applies only during bootstrap, so it is immutable.</summary>
-[Cel("!has(self.restore) || !has(self.etcd)", "bootstrap can set only one of 'restore' and 'etcd'")]
 public sealed record BootstrapSpec
 {
     public const string FailIfBackupsExist = "Fail",
@@ -38,12 +37,6 @@ public sealed record BootstrapSpec
             + " removed after the cluster has bootstrapped"
     )]
     public RestoreSpec? Restore { get; init; }
-
-    [Doc(
-        "Migrates from a running etcd cluster. The new cluster copies the data from etcd, replicates later writes, and"
-            + " takes over from etcd when switchOver is set."
-    )]
-    public EtcdSourceSpec? Etcd { get; init; }
 
     [Doc(
         "What a cluster that would start empty does if spec.backup.target already contains backups. With Fail, it does"

@@ -15,8 +15,8 @@ public sealed record PodTemplateSpec
     [Doc(
         "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see 'kubectl explain pod.spec'. It is merged into the"
             + " operator's pod spec like a strategic merge patch. The operator manages the 'store' and 'backup-agent'"
-            + " containers and the 'restore' and 'migrate' init containers. An entry with one of these names modifies"
-            + " that container, except for its image, command and args. Other entries are added."
+            + " containers and the 'restore' init container. An entry with one of these names modifies that container,"
+            + " except for its image, command and args. Other entries are added."
     )]
     public V1PodSpec? Spec { get; init; }
 }

@@ -57,8 +57,7 @@ public readonly record struct Reason
     public static readonly Reason NoEndpoints = Named();
 
     [ReasonInfo(ReasonClass.Waiting)]
-    public static readonly Reason FollowingEtcd = Named(),
-        OutsideUpdateWindow = Named(),
+    public static readonly Reason OutsideUpdateWindow = Named(),
         Paused = Named(),
         RolloutThrottled = Named(),
         Suspended = Named();

@@ -28,7 +28,7 @@ namespace Operator.Api;
     "a shadow cannot have tenants or replication.sites; add them after the switchover, when you remove spec.shadow"
 )]
 [Cel(
-    "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore) || has(self.bootstrap.etcd)"
+    "!has(self.shadow) || !has(self.bootstrap) || !(has(self.bootstrap.restore)"
         + " || (has(self.bootstrap.existingBackups) && self.bootstrap.existingBackups == 'Restore'))",
     "a shadow gets its data from etcd; remove spec.shadow, or the source in spec.bootstrap"
 )]

@@ -10,7 +10,7 @@ public sealed record StoreClusterStatus
     public long? ObservedGeneration { get; init; }
 
     [Doc(
-        "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded,"
+        "A summary for display: Pending, Bootstrapping, Restoring, Running, Scaling, Updating, Degraded,"
             + " Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Standby, Shadow,"
             + " Fenced, Invalid or Deleting. Automation should read conditions."
     )]
@@ -107,9 +107,6 @@ public sealed record StoreClusterStatus
         "The cluster's role and the progress of replication. Present if the cluster is or was part of a standby pair."
     )]
     public StandbyStatus? Replication { get; init; }
-
-    [Doc("Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.")]
-    public EtcdStatus? Etcd { get; init; }
 
     [JsonPropertyName("formerClusterID")]
     [Doc("ID of the cluster that the latest StoreRestore replaced. Its backups are stored under this ID.")]

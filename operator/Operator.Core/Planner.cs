@@ -2,7 +2,6 @@ using Operator.Core.Auth;
 using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Lifecycle;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Monitoring;
 using Operator.Core.Network;
@@ -34,7 +33,6 @@ public static class Planner
         new BackupFeature(),
         new MonitoringFeature(),
         new BootstrapFeature(),
-        new MigrationFeature(),
         new ReplicationFeature(),
         new ShadowFeature(),
     ];

@@ -12,7 +12,6 @@ nameReference:
       - { kind: StoreCluster, path: spec/backup/target/azure/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/target/s3/caSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/target/s3/credentialsSecretRef/name }
-      - { kind: StoreCluster, path: spec/bootstrap/etcd/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/encryptionKeySecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/azure/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/s3/caSecretRef/name }

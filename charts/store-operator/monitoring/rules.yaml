@@ -21,7 +21,7 @@ groups:
             {{ $labels.namespace }} describe storecluster {{ $labels.cluster }}" to find the cause.
           runbook_url: operator/docs/runbooks.md#storeclusterunavailable
       - alert: StoreClusterNotReady
-        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Ready",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_blocked{reason="FollowingEtcd"}
+        expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Ready",status="True"}) == 0
         for: 15m
         labels:
           severity: warning
@@ -52,7 +52,7 @@ groups:
           description: User action is required. Check the reason and message of the Stalled condition.
           runbook_url: operator/docs/runbooks.md#storeclusterstalled
       - alert: StoreClusterBlocked
-        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FollowingEtcd|CARotationPending"}) == 1
+        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|CARotationPending"}) == 1
         for: 30m
         labels:
           severity: warning

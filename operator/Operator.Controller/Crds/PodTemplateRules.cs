@@ -14,11 +14,11 @@ static class PodTemplateRules
     /// so those are not reserved.
     /// </summary>
     internal const string ReservedVolumes =
-        "^(data|switch-over|etcd-credentials|tls-(client|peer)"
+        "^(data|etcd-credentials|tls-(client|peer)"
         + "|(backup|restore)-(login|credentials|ca|authorization|volume|key))$";
 
     const string Containers = $"['{ContainerNames.Store}', '{ContainerNames.Agent}']",
-        InitContainers = $"['{ContainerNames.Restore}', '{ContainerNames.Migrate}']",
+        InitContainers = $"['{ContainerNames.Restore}']",
         IsAdded = $"!(self.name in {Containers} || self.name in {InitContainers})";
 
     static readonly string OwnPorts =
@@ -39,8 +39,7 @@ static class PodTemplateRules
         (
             typeof(V1PodSpec),
             $"!has(self.containers) || self.containers.all(c, !(c.name in {InitContainers}))",
-            "'restore' and 'migrate' are init containers that the operator manages; move the entry to initContainers or"
-                + " rename it"
+            "'restore' is an init container that the operator manages; move the entry to initContainers or rename it"
         ),
         (
             typeof(V1PodSpec),
@@ -51,7 +50,7 @@ static class PodTemplateRules
         (
             typeof(V1Container),
             $"({IsAdded}) == has(self.image)",
-            "an additional container must set 'image'; the 'store', 'backup-agent', 'restore' and 'migrate' containers"
+            "an additional container must set 'image'; the 'store', 'backup-agent' and 'restore' containers"
                 + " must not set it, because they use spec.image"
         ),
         (

@@ -3,7 +3,6 @@ using k8s.Models;
 using Operator.Controller.Errors;
 using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Monitoring;
 using Operator.Core.Tls;
@@ -27,10 +26,6 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
             Step.Apply { Object: V1Pod pod } => CreateAsync(pod),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
-            SetSwitchOver signal => writer.PatchAsync<V1Pod>(
-                signal.Pod,
-                Fields.Annotation(signal.Uid, Annotations.SwitchOver, signal.SwitchOver ? "true" : "false")
-            ),
             Step.PatchMetadata { Kind: V1Secret.KubeKind } inherit => InheritAsync<V1Secret>(inherit),
             Step.PatchMetadata { Kind: V1Pod.KubeKind } inherit => InheritAsync<V1Pod>(inherit),
             Step.PatchMetadata inherit => InheritAsync<V1PersistentVolumeClaim>(inherit),

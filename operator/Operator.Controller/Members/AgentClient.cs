@@ -4,12 +4,10 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using k8s.Models;
 using Operator.Controller.Errors;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Backup;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 
 namespace Operator.Controller.Members;
@@ -49,25 +47,12 @@ sealed class AgentClient(MemberDialer dial)
 
         async Task<(MemberName Member, AgentReport? Report)> QueryAsync(MemberName member, V1Pod pod)
         {
-            var response = await StatusAsync(pod.Status.PodIP, AgentJson.Default.AgentReport, cancellation);
+            var response = await StatusAsync(pod.Status.PodIP, cancellation);
             if (response is not { HasPlausibleTimes: true } || response.Bounded() is not { } report)
                 return (member, null);
             return (member, report with { Location = report.Location is null ? null : AgentContainer.LocationOf(pod) });
         }
     }
-
-    /// <summary>
-    /// Returns the progress of the member that is migrating from etcd, or <c>null</c> if there is no such member or it
-    /// does not respond.
-    /// </summary>
-    public async Task<MigrationProgress?> GetMigrationProgressAsync(
-        IReadOnlyList<V1Pod> pods,
-        CancellationToken cancellation
-    ) =>
-        pods.FirstOrDefault(pod => PodHealth.MigrationStatus(pod) is { State.Running: not null })
-            is { Status.PodIP: { Length: > 0 } ip }
-            ? (await StatusAsync(ip, AgentJson.Default.MigrationProgress, cancellation))?.Sanitize()
-            : null;
 
     /// <summary>Requests a full backup that is newer than <paramref name="after"/>.</summary>
     /// <param name="agent">The agent's control endpoint.</param>
@@ -104,14 +89,16 @@ sealed class AgentClient(MemberDialer dial)
         );
     }
 
-    Task<T?> StatusAsync<T>(string ip, JsonTypeInfo<T> type, CancellationToken cancellation)
-        where T : class
+    Task<AgentReport?> StatusAsync(string ip, CancellationToken cancellation)
     {
         var agent = new MemberEndpoint(ip, Ports.Agent, ip, Tls: null);
         return SendAsync(
             agent,
             async (client, deadline) =>
-                JsonSerializer.Deserialize(await client.GetStringAsync(new Uri($"{agent.Url}/status"), deadline), type),
+                JsonSerializer.Deserialize(
+                    await client.GetStringAsync(new Uri($"{agent.Url}/status"), deadline),
+                    AgentJson.Default.AgentReport
+                ),
             cancellation
         );
     }
@@ -167,5 +154,4 @@ sealed record AgentError(MemberName Member, HttpStatusCode Status)
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(AgentReport))]
-[JsonSerializable(typeof(MigrationProgress))]
 sealed partial class AgentJson : JsonSerializerContext;

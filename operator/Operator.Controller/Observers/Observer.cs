@@ -133,7 +133,6 @@ sealed class Observer(
         return observed
             .With(await nodes.ObserveAsync(view, cancellation))
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
-            .With(view.IsBootstrapped ? null : await agents.GetMigrationProgressAsync(pods, cancellation))
             .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });
     }
 

@@ -101,7 +101,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             PendingWithTimeout(message, backup.Spec.TimeoutSeconds, waitingSince ?? now, now);
         if (NothingToBackUp(backup.Spec.Cluster, cluster) is { } blocker)
             return Pending(blocker);
-        // These cases do not time out: a migration from etcd may take days, and a cluster may stay suspended
+        // These cases do not time out: a bootstrap may wait for the user, and a cluster may stay suspended
         // indefinitely.
         if (cluster!.Status?.ClusterId is not { } id)
             return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} has not bootstrapped yet");

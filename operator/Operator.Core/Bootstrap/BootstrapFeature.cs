@@ -11,4 +11,10 @@ sealed class BootstrapFeature : Feature
     public override IEnumerable<string?> Validate(StoreCluster cluster) => [BootstrapSource.Check(cluster)];
 
     public override void ConfigureMember(PodBuilder pod, MemberIdentity member) => RestoreContainer.AddTo(pod, member);
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            Bootstrap = BootstrapSource.Next(diagnosis.View),
+        };
 }

@@ -1,6 +1,5 @@
 using k8s.Models;
 using Operator.Api;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Workload;
 
@@ -45,13 +44,13 @@ static class BootstrapRules
 
     /// <summary>
     /// Returns whether the spec opts out of using the retained data. A spec opts out by listing the cluster in
-    /// ignoreVolumesOf, or by naming a different backup or etcd cluster as its source. If the retained cluster never
+    /// ignoreVolumesOf, or by naming a different backup as its source. If the retained cluster never
     /// bootstrapped, any different source is sufficient, because its volumes contain no data.
     /// </summary>
     static bool IsIgnored(StoreClusterSpec spec, RetainedData data) =>
         (
             !BootstrapSource.Matches(spec, data.Mark.Bootstrap)
-            && (!data.IsBootstrapped || spec.Bootstrap is { Restore: not null } or { Etcd: not null })
+            && (!data.IsBootstrapped || spec.Bootstrap is { Restore: not null })
         ) || (data.Mark.ClusterId is { } id && spec.Bootstrap?.IgnoreVolumesOf?.Contains(id) == true);
 
     /// <summary>
@@ -102,7 +101,7 @@ static class BootstrapRules
                 VolumeIdentity.Of(claim) is not { IsRemoved: true } && FormerMember(claim.Metadata) is not null
             )
         );
-        if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null } or { Etcd: not null })
+        if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null })
             return null;
         var former = FormerMember(claims[0]);
         return new Decision.Halt(
@@ -149,7 +148,7 @@ static class BootstrapRules
     static Decision.Halt? CheckUnannotated(ClusterView view)
     {
         var claims = ClaimsWithData(view, view.Claims.Where(claim => VolumeIdentity.Of(claim) is null));
-        if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null } or { Etcd: not null })
+        if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null })
             return null;
         return new Decision.Halt(
             BootstrapReasons.VolumesRetained,
@@ -165,14 +164,12 @@ static class BootstrapRules
 
     static Decision? Resume(ClusterView view, RetainedData retained, IReadOnlyList<RetainedData> left)
     {
-        // This data comes from an earlier switchover, possibly a trial run, and etcd may have changed since.
-        if (retained.IsBootstrapped && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
+        if (retained.IsBootstrapped && BootstrapSource.FindConflict(view.Spec, retained.Mark.Bootstrap) is { } conflict)
             return new Decision.Halt(
                 BootstrapReasons.VolumesRetained,
-                $"found retained volumes of cluster {retained.Mark.ClusterId ?? "(ID unknown)"} from an earlier"
-                    + $" migration ({string.Join(", ", retained.Members.Select(member => member.Claim))}). To resume"
-                    + $" from them, set spec.bootstrap.etcd.switchOver: true. To keep them and copy the data from etcd"
-                    + $" again, {IgnoreInstructions(view, retained)}"
+                $"found retained volumes of cluster {retained.Mark.ClusterId ?? "(ID unknown)"}"
+                    + $" ({string.Join(", ", retained.Members.Select(member => member.Claim))}), {conflict}. To keep"
+                    + $" them and start with new volumes, {IgnoreInstructions(view, retained)}"
             );
         // The ignored data may belong to a later incarnation than the data that is resumed. Give the resumed cluster
         // the highest incarnation, so that a reapplied StoreCluster selects it even if the spec no longer lists the
@@ -288,14 +285,12 @@ static class BootstrapRules
             && (seed.Outdated || (seed.Health.CannotStart && PodRevision.IsSuperseded(seed.StatefulSet, pod)))
         )
             return new Step.DeletePod(pod, "the pod runs an outdated template and is not ready");
-        if (MigrationRules.Reconcile(view, seed, rendered.Spec.Template.Spec) is { } migrationStep)
-            return migrationStep;
         if (BelongsToLargerCluster(view, seed))
             return new RecoverStatus(
                 new RetainedData(VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!), [seed.Name])
             );
         return new Decision.Halt(
-            seed.Health.Reason == Reason.FollowingEtcd ? Reason.FollowingEtcd : Reason.Bootstrapping,
+            Reason.Bootstrapping,
             seed.Health.Message.Length > 0 ? seed.Health.Message : $"waiting for {seed.Name} to bootstrap the cluster"
         );
     }

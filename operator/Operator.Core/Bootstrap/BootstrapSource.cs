@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Operator.Api;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 
 namespace Operator.Core.Bootstrap;
 
@@ -11,17 +12,19 @@ namespace Operator.Core.Bootstrap;
 /// </summary>
 static partial class BootstrapSource
 {
+    /// <summary>The identifiers of a shadow before and after it has replaced etcd.</summary>
+    const string Shadow = "shadow",
+        FormerShadow = "former-shadow";
+
     /// <summary>
     /// Returns the identifier of the bootstrap source, or <c>null</c> if the cluster starts empty. The identifier is
-    /// recorded in the status before the bootstrap. It omits the endpoints of an etcd source, because they may change
-    /// during a migration.
+    /// recorded in the status before the bootstrap. It omits the endpoints of etcd, because they may change.
     /// </summary>
     public static string? Identify(StoreClusterSpec spec) =>
         spec switch
         {
             { Bootstrap.Restore: { } restore } => StateOf(restore),
-            { Bootstrap.Etcd: not null } => "etcd",
-            { Shadow: not null } => "shadow",
+            { Shadow: not null } => Shadow,
             _ => null,
         };
 
@@ -75,7 +78,26 @@ static partial class BootstrapSource
     )]
     private static partial Regex SignatureParameter();
 
-    public static bool Matches(StoreClusterSpec spec, string? recorded) => recorded == Identify(spec);
+    public static bool Matches(StoreClusterSpec spec, string? recorded) =>
+        (recorded == FormerShadow ? Shadow : recorded) == Identify(spec);
+
+    /// <summary>Returns the identifier to record. The PVCs get it too, so a switchover outlasts the status.</summary>
+    public static string? Next(ClusterView view) =>
+        view is { Status.Bootstrap: Shadow, Replication.Role: StoreRole.Primary }
+            ? FormerShadow
+            : view.Status.Bootstrap;
+
+    /// <summary>
+    /// Returns why retained data is probably not what the spec means, or <c>null</c>. After a trial migration, for
+    /// example, etcd has accepted further writes, which a cluster that resumed from the trial would never receive.
+    /// </summary>
+    public static string? FindConflict(StoreClusterSpec spec, string? recorded) =>
+        (spec.Shadow, recorded) switch
+        {
+            (null, Shadow) => "which is a shadow of etcd. To resume from them, set spec.shadow",
+            ({ SwitchOver: false }, not Shadow) => "which cannot follow etcd. To resume from them, remove spec.shadow",
+            _ => null,
+        };
 
     /// <summary>
     /// Returns an error if spec.bootstrap differs from the recorded source. A CEL rule cannot check this, because it

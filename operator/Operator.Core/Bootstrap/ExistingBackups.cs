@@ -16,7 +16,7 @@ static class ExistingBackups
         var spec = pod.Cluster.Spec;
         if (
             spec.Backup is not { } backup
-            || spec.Bootstrap is { Etcd: not null } or { ExistingBackups: BootstrapSpec.IgnoreBackups }
+            || spec.Bootstrap is { ExistingBackups: BootstrapSpec.IgnoreBackups }
             // A shadow starts a new backup set. With switchOver, however, the backups may be newer than etcd.
             || spec.Shadow is { SwitchOver: false }
             // Only the first site can become the primary while it is empty. The others wait for a copy.

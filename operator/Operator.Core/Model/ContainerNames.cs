@@ -6,5 +6,4 @@ public static class ContainerNames
     public const string Store = "store";
     public const string Agent = "backup-agent";
     public const string Restore = "restore";
-    public const string Migrate = "migrate";
 }

@@ -28,16 +28,10 @@ public static class Ports
     public const int Peer = 2380;
     public const int Metrics = 2381;
 
-    /// <summary>
-    /// The backup agent's port for metrics, status and health checks. The migration container uses it before the store
-    /// starts.
-    /// </summary>
+    /// <summary>The backup agent's port for metrics, status and health checks.</summary>
     public const int Agent = 2385;
 
-    /// <summary>
-    /// The backup agent's port for metrics, status and health checks. The migration container uses the same port before
-    /// the store starts.
-    /// </summary>
+    /// <summary>The backup agent's port for backup requests.</summary>
     public const int AgentControl = 2386;
 
     public static V1ContainerPort ContainerPort(string name, int port) =>
@@ -169,9 +163,6 @@ public static class Annotations
     /// triggered.
     /// </summary>
     public const string CertificatesHash = "storecluster.io/certificates-hash";
-
-    /// <summary>The annotation on a migrating pod that requests the switchover from etcd when set to true.</summary>
-    public const string SwitchOver = "storecluster.io/switch-over";
 
     /// <summary>
     /// The pod annotation that contains the fingerprint of the pod's template, excluding the bootstrap mode. A pod must

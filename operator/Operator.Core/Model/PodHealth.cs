@@ -79,7 +79,7 @@ public static class PodHealth
         var container = StoreStatus(pod);
         if (StoreExit.DataLoss(container, member) is { } lost)
             return lost;
-        if ((EvaluateRestore(pod, member) ?? EvaluateMigration(pod, member)) is { } beginning)
+        if (EvaluateRestore(pod, member) is { } beginning)
             return beginning;
         if (
             container?.State?.Waiting?.Reason == "PodInitializing"
@@ -145,26 +145,6 @@ public static class PodHealth
         && restore.Message is { } message
             ? PodVolumes.ReplaceSecretPaths(message, mounts, pod.Spec.Volumes ?? [])
             : restore.Message;
-
-    /// <summary>
-    /// Returns the health of a pod that is migrating from etcd, or <c>null</c> if no migration is in progress.
-    /// </summary>
-    static Health? EvaluateMigration(V1Pod pod, MemberName member) =>
-        MigrationStatus(pod) switch
-        {
-            { State.Running: not null } => new Health(
-                MemberState.Starting,
-                Reason.FollowingEtcd,
-                $"pod {member.Pod} is replicating from etcd and serves no clients until the switchover"
-            ),
-            { State: var now, LastState: var before } when (now?.Terminated ?? before?.Terminated) is { } ended =>
-                new Health(
-                    MemberState.Failed,
-                    Reason.Exited,
-                    $"pod {member.Pod} cannot copy data from etcd (exit code {ended.ExitCode}){Tail(ended.Message)}"
-                ),
-            _ => null,
-        };
 
     /// <summary>
     /// Returns a failure if an init container or a native sidecar prevents the store from starting; otherwise
@@ -315,15 +295,6 @@ public static class PodHealth
                 ? $", and spec.backup.resources for container {ContainerNames.Agent}"
                 : ""
         );
-
-    /// <summary>
-    /// Returns the status of the migrate init container, or <c>null</c> if the pod has none or it has completed.
-    /// </summary>
-    public static V1ContainerStatus? MigrationStatus(V1Pod? pod) =>
-        pod?.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Migrate)
-            is { State.Terminated: not { ExitCode: 0 } } status
-            ? status
-            : null;
 
     internal static V1ContainerStatus? StoreStatus(V1Pod? pod) =>
         pod?.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Store);

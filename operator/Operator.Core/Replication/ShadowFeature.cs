@@ -1,5 +1,4 @@
 using Operator.Api;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Workload;
 
@@ -8,6 +7,7 @@ namespace Operator.Core.Replication;
 /// <summary>Makes a cluster a standby of etcd. Its rules and its status are those of any standby.</summary>
 sealed class ShadowFeature : Feature
 {
+    const string Volume = "etcd-credentials";
     const string CredentialsDirectory = "/etc/store/etcd";
     static readonly string[] Entries = ["ca.crt", "tls.crt", "tls.key", "etcd-root-password"];
 
@@ -46,8 +46,8 @@ sealed class ShadowFeature : Feature
         if (shadow.CredentialsSecret is not { Name: var secret })
             return;
         // The members must start without the Secret, which may be deleted together with etcd.
-        pod.AddVolumes(PodVolumes.Secret(MigrationContainer.Credentials, secret, Entries, optional: true));
-        pod.Store.VolumeMounts.Add(PodVolumes.ReadOnly(MigrationContainer.Credentials, CredentialsDirectory));
+        pod.AddVolumes(PodVolumes.Secret(Volume, secret, Entries, optional: true));
+        pod.Store.VolumeMounts.Add(PodVolumes.ReadOnly(Volume, CredentialsDirectory));
         pod.Store.Args.Add($"--shadow-credentials-dir={CredentialsDirectory}");
     }
 }

@@ -70,7 +70,7 @@ static class Rollback
             // template.
             || diagnosis.Members.Any(member => member.Outdated)
             || ready.Status != "True"
-            || Reasons.FromCondition(ready).IsAnyOf(Reason.Suspended, Reason.FollowingEtcd)
+            || Reasons.FromCondition(ready) == Reason.Suspended
         )
             return kept;
         return new UpdateStatus

@@ -4,7 +4,6 @@ using Operator.Core.Auth;
 using Operator.Core.Bootstrap;
 using Operator.Core.Lifecycle;
 using Operator.Core.Membership;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Replication;
 using Operator.Core.Storage;
@@ -14,7 +13,7 @@ namespace Operator.Core.Status;
 
 /// <summary>
 /// Computes the Ready condition, which is True when the members are in the state that the spec requires. Depending on
-/// the spec, that means serving with the current template, suspended, paused, or replicating from etcd.
+/// the spec, that means serving with the current template, suspended or paused.
 /// <see cref="AvailableCondition"/> reports whether the cluster serves clients.
 /// </summary>
 static class ReadyCondition
@@ -68,8 +67,6 @@ static class ReadyCondition
 
     static ConditionValue Bootstrap(Diagnosis diagnosis)
     {
-        if (MigrationReport.Evaluate(diagnosis.View) is { } copy)
-            return copy;
         var unready = FirstUnready(diagnosis);
         return RestoreReport.Source(diagnosis.View) is { } source
             ? NotReady(Reason.Restoring, $"restoring {source}{(unready is null ? "" : $"; {unready}")}")

@@ -1,6 +1,5 @@
 using k8s.Models;
 using Operator.Api;
-using Operator.Core.Migration;
 using Operator.Core.Model;
 using Operator.Core.Network;
 using Operator.Core.Replication;
@@ -97,9 +96,7 @@ public static class StatusReport
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
             var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => $"{reason}",
             var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.Restoring, Reason.Updating) => $"{reason}",
-            _ when !diagnosis.View.IsBootstrapped => diagnosis.View.Observed<MigrationProgress>() is null
-                ? "Pending"
-                : "Following",
+            _ when !diagnosis.View.IsBootstrapped => "Pending",
             _ when diagnosis.View.Membership is null => "Unavailable",
             var reason
                 when reason.IsAnyOf(Reason.Scaling, Reason.AddingMember, Reason.RemovingMember, Reason.Replacing) =>

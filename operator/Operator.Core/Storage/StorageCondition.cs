@@ -111,7 +111,7 @@ static class StorageCondition
         // An alarm without a member ID blocks writes on all members. A migration also raises such an alarm to fence the
         // source cluster at the switchover.
         return "all members reject writes because of a CORRUPT alarm. If this cluster was migrated to another one"
-            + " (spec.bootstrap.etcd or 'store migrate'), this is expected and clients should use the new cluster."
+            + " (spec.shadow or 'store migrate'), this is expected and clients should use the new cluster."
             + " Otherwise, no majority of members has the same data: recover the members that do not respond, and run"
             + " 'etcdctl alarm disarm'. If the alarm returns, restore a backup with a StoreRestore";
     }

@@ -21,8 +21,8 @@ public static class ContainerResources
         DefaultMemoryLimit = 512 * MiB;
 
     /// <summary>
-    /// Returns the resources of the store container. The restore and migrate init containers use the same values, so
-    /// they add nothing to the pod's total.
+    /// Returns the resources of the store container. The restore init container uses the same values, so it adds
+    /// nothing to the pod's total.
     /// </summary>
     public static V1ResourceRequirements Store(StoreClusterSpec spec, string container = ContainerNames.Store) =>
         Build(

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 namespace Store.Agent.Startup;
 
 /// <summary>Starts the HTTP server of a sidecar process that runs alongside a member.</summary>
-public static class SidecarServer
+static class SidecarServer
 {
     /// <summary>Starts a plaintext server for read-only endpoints that expose no secrets.</summary>
     /// <param name="configure">Adds the request handlers.</param>
@@ -24,7 +24,7 @@ public static class SidecarServer
     /// <summary>Starts the server.</summary>
     /// <param name="flag">The name of the flag that specified the address.</param>
     /// <exception cref="BackupException">The address is in use or does not belong to this host.</exception>
-    internal static async Task<WebApplication> ListenAsync(WebApplication application, string flag, Uri url)
+    public static async Task<WebApplication> ListenAsync(WebApplication application, string flag, Uri url)
     {
         try
         {

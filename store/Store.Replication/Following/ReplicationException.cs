@@ -11,8 +11,6 @@ public sealed class ReplicationException(ProblemReason reason, string message, E
 {
     public Problem Problem { get; } = Problems.Of(reason, message);
 
-    public SourceFailure Failure { get; init; }
-
     /// <summary>Whether the link or the source has merely changed, so that the next session can continue.</summary>
     public bool IsOutdated { get; private init; }
 

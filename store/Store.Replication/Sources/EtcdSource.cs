@@ -87,10 +87,7 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
             throw new ReplicationException(
                 ProblemReason.Failed,
                 $"etcd version {status.Version} is not supported; upgrade to {MinimumVersion} or later first"
-            )
-            {
-                Failure = SourceFailure.TooOld,
-            };
+            );
         var info = new SourceInfo
         {
             Epochs = { Epochs is [] ? [new Epoch { Id = header.ClusterId ^ salt }] : Epochs },

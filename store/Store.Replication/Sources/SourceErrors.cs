@@ -36,19 +36,17 @@ public static class SourceErrors
         if (member.CAFile is { } file)
             detail = detail.Replace(file, Path.GetFileName(file), StringComparison.Ordinal);
         if (rpc is null && failure is ClientException)
-            return Denied(SourceFailure.CredentialsInvalid, $"cannot use the credentials for {host}: {detail}");
+            return Denied($"cannot use the credentials for {host}: {detail}");
         return (rpc is null ? failure : rpc.Status.DebugException)?.GetBaseException() switch
         {
             // In TLS 1.3, the server rejects a client certificate after the handshake, with an alert.
             AuthenticationException or CryptographicException or ClientException => Denied(
-                SourceFailure.CertificateRejected,
                 $"the TLS handshake with {host} failed ({detail}); check {TlsFilesOf(member)}"
             ),
             // If that alert arrives during a write, the exception does not identify the cause.
             ObjectDisposedException or HttpIOException => Unreachable(
                 $"{host} closed the connection; if this persists, it may require https instead of http, or a client"
-                    + " certificate signed by a CA that it trusts",
-                SourceFailure.ConnectionClosed
+                    + " certificate signed by a CA that it trusts"
             ),
             _ => Explain(
                 rpc?.StatusCode,
@@ -64,7 +62,6 @@ public static class SourceErrors
         {
             StatusCode.Aborted => ReplicationException.Outdated($"{host}: {detail}"),
             StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument => Denied(
-                SourceFailure.LoginRejected,
                 $"{host} denied access ({detail}); {accessAdvice}"
             ),
             StatusCode.Unimplemented => new(
@@ -84,11 +81,9 @@ public static class SourceErrors
             ? $"{Path.GetFileName(ca)}, {Path.GetFileName(cert)} and {Path.GetFileName(key)}"
             : "the CA certificate (ca.crt), the client certificate (tls.crt) and its key";
 
-    static ReplicationException Denied(SourceFailure failure, string message) =>
-        new(ProblemReason.AccessDenied, message) { Failure = failure };
+    static ReplicationException Denied(string message) => new(ProblemReason.AccessDenied, message);
 
-    static ReplicationException Unreachable(string message, SourceFailure failure = SourceFailure.Unreachable) =>
-        new(ProblemReason.SourceUnreachable, message) { Failure = failure };
+    static ReplicationException Unreachable(string message) => new(ProblemReason.SourceUnreachable, message);
 
     static RpcException? RpcOf(Exception failure) => failure as RpcException ?? failure.InnerException as RpcException;
 }

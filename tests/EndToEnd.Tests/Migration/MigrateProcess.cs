@@ -12,17 +12,8 @@ sealed class MigrateProcess : IAsyncDisposable
 
     readonly LoggedProcess process;
 
-    public MigrateProcess(MemberProcess etcd, MemberProcess store, string token, params string[] extraFlags)
-        : this(etcd, store, token, new Dictionary<string, string>(), extraFlags) { }
-
     /// <param name="extraFlags">Additional flags. If a flag is repeated, the last value wins.</param>
-    public MigrateProcess(
-        MemberProcess etcd,
-        MemberProcess store,
-        string token,
-        IReadOnlyDictionary<string, string> environment,
-        params string[] extraFlags
-    )
+    public MigrateProcess(MemberProcess etcd, MemberProcess store, string token, params string[] extraFlags)
     {
         // A shell makes its background jobs ignore SIGINT, which the migration would inherit.
         var start = new ProcessStartInfo(
@@ -42,8 +33,6 @@ sealed class MigrateProcess : IAsyncDisposable
         {
             RedirectStandardInput = true,
         };
-        foreach (var (name, value) in environment)
-            start.Environment[name] = value;
         process = new("store migrate", start);
     }
 

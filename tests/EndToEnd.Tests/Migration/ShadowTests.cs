@@ -239,6 +239,29 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    public async Task A_switchover_after_a_wrong_password_and_with_an_unreachable_endpoint_keeps_the_users()
+    {
+        await using var shadow = await CreateAsync();
+        var directory = Directory.CreateDirectory(Path.Combine(shadow.Etcd.DirectoryPath, "credentials")).FullName;
+        var password = Path.Combine(directory, "etcd-root-password");
+        await File.WriteAllTextAsync(password, "wrong", Token);
+        var etcd = new Administrator(shadow.Etcd[0]);
+        await etcd.SetUpAsync();
+        var endpoints = $"--shadow-of=http://127.0.0.1:{Ports.Allocate()},{shadow.Etcd[0].ClientUrl}";
+        shadow.Member.Start(endpoints, $"--shadow-credentials-dir={directory}");
+        await shadow.Member.WaitUntilListeningAsync(Token);
+        await shadow.UntilProblemAsync(ProblemReason.AccessDenied);
+        await File.WriteAllTextAsync(password, "r\n", Token);
+        await Wait.ForAsync(() => shadow.RunAsync("standby status --check --user=root:r"), run => run.ExitCode == 0);
+        var before = await etcd.DumpAsync(await etcd.AuthenticateAsync("root", "r"));
+
+        (await shadow.RunAsync("standby promote --user=root:r")).Succeeded();
+
+        var store = new Administrator(shadow.Member);
+        Assert.Equal(before, await store.DumpAsync(await store.AuthenticateAsync("root", "r")));
+    }
+
+    [Fact]
     public async Task A_switchover_keeps_the_history_and_the_flag_does_not_undo_it()
     {
         await using var shadow = await CreateAsync();
@@ -276,14 +299,14 @@ public sealed class ShadowTests
         shadow.Member.Environment["POD_NAMESPACE"] = "shop";
         shadow.Member.Environment["POD_NAME"] = "shadow-1-0";
         shadow.Member.Environment["POD_UID"] = "uid-1";
-        await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod with uid-1");
+        await shadow.PutAsync("/clusters/a/pods/shop/shadow-1-0", "a pod with uid-1");
         await shadow.StartAsync();
 
         Assert.Contains("backs the Kubernetes cluster", (await shadow.RunAsync("standby promote --dry-run")).Error);
         Assert.Contains("backs the Kubernetes cluster", (await shadow.RunAsync("standby promote")).Error);
         (await shadow.RunAsync("standby status --check")).Succeeded();
 
-        await shadow.PutAsync("/registry/pods/shop/shadow-1-0", "a pod of another cluster");
+        await shadow.PutAsync("/clusters/a/pods/shop/shadow-1-0", "a pod of another cluster");
         await shadow.UntilAsync(status => status.Cluster.Link.Intent == LinkIntent.Follow);
         (await shadow.RunAsync("standby promote")).Succeeded();
     }

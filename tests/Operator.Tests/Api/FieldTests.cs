@@ -42,8 +42,6 @@ public sealed class FieldTests
         ["spec.suspend"] = nameof(SuspendTests.Suspending_a_cluster_stops_a_follower_before_the_leader),
         ["spec.bootstrap.restore.backupRef.name"] =
             "A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision",
-        ["spec.bootstrap.etcd.switchOver"] =
-            "The_cluster_serves_no_clients_while_following_etcd_and_switches_over_when_requested",
         ["spec.bootstrap.existingBackups"] = "A_rebuilt_cluster_waits_for_a_decision_about_the_earlier_backups",
         ["spec.bootstrap.ignoreVolumesOf"] = "IgnoreVolumesOf_starts_an_empty_cluster_and_retains_the_old_volumes",
         ["spec.storage.retentionPolicy.whenDeleted"] =
@@ -284,8 +282,6 @@ public sealed class FieldTests
             );
         else if (field.Name.StartsWith("spec.bootstrap.restore.", StringComparison.Ordinal) && field.Path[2] != "from")
             spec["bootstrap"] = JsonNode.Parse("""{"restore":{"from":{"volume":{"claimName":"backups"}}}}""");
-        if (field.Name.StartsWith("spec.bootstrap.etcd.", StringComparison.Ordinal))
-            spec["bootstrap"] = JsonNode.Parse("""{"etcd":{"endpoints":["http://etcd:2379"]}}""");
         return spec;
     }
 

@@ -80,15 +80,16 @@ public sealed class HealthTests
         using var simulation = new Simulation();
         const string Etcd = "http://etcd:2379";
         simulation.Store.Etcd.Running.Add(Etcd);
-        foreach (var (switchOver, reason) in new[] { (false, Reason.FollowingEtcd), (true, Reason.MembersReady) })
+        foreach (var (switchOver, phase) in new[] { (false, "Shadow"), (true, "Running") })
         {
-            simulation.Apply("orders", Scenario.MigratingFrom(Scenario.Spec(3), Etcd, switchOver));
+            simulation.Apply("orders", Scenario.ShadowOf(Scenario.Spec(3), Etcd, switchOver));
             simulation.RunUntil(
                 () => simulation.IsReconciled("orders"),
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe("orders")
             );
-            Assert.Equal((Done, reason), (HealthOf(simulation.Cluster("orders")), simulation.ReasonOf("orders")));
+            var cluster = simulation.Cluster("orders");
+            Assert.Equal((Done, phase), (HealthOf(cluster), cluster.Status!.Phase));
         }
     }
 

@@ -42,8 +42,7 @@ public sealed class BackupRunTests
         var late = BackupRun
             .Decide(backup with { Status = run.Status }, cluster, agents, World.Now.AddSeconds(3600))
             .Status;
-        // During a migration, a cluster can replicate from etcd for days before it bootstraps, so the timeout does not
-        // apply.
+        // A bootstrap may wait for the user, so the timeout does not apply.
         if (scenario == "not bootstrapped")
         {
             Assert.Equal(run.Status, late);

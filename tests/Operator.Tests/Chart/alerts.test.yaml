@@ -66,11 +66,6 @@ tests:
         values: 0x30
       - series: storeoperator_cluster_condition{namespace="shop",cluster="quick",type="Ready",status="True"}
         values: 0x10 1x20
-      # A migration can replicate from etcd for days.
-      - series: storeoperator_cluster_condition{namespace="shop",cluster="copy",type="Ready",status="True"}
-        values: 0x50
-      - series: storeoperator_cluster_blocked{namespace="shop",cluster="copy",reason="FollowingEtcd"}
-        values: 1x50
     alert_rule_test:
       - { alertname: StoreClusterNotReady, eval_time: 14m, exp_alerts: [] }
       - { alertname: StoreClusterBlocked, eval_time: 40m, exp_alerts: [] }

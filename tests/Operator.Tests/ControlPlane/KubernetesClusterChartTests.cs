@@ -103,7 +103,7 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
             ).Items
         );
 
-        var migration = ClusterChart.Examples.Single(values => values.Contains("bootstrap:", StringComparison.Ordinal));
+        var migration = ClusterChart.Examples.Single(values => values.Contains("shadow:", StringComparison.Ordinal));
         await SucceedsAsync(
             ClusterChart.HelmAsync(migration, "install", "shop-store", ClusterChart.Location, "-n", @namespace)
         );

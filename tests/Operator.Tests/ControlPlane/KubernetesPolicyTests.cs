@@ -52,7 +52,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         [
             "replicas: 1",
             $"{Backups}, bootstrap: {{restore: {{from: {{volume: {{claimName: b}} }} }} }}",
-            "bootstrap: {etcd: {endpoints: ['https://a:2379']}}",
+            "shadow: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: a}}",
             Template("initContainers: [{name: proxy, image: a, restartPolicy: Always}]"),
         ];
         await AssertVerdictsAsync(policies.AsOperator, set => set, "restricted profile");

@@ -28,7 +28,6 @@ public sealed class GoldenTests
     [InlineData("tls-secrets")]
     [InlineData("tls-cert-manager")]
     [InlineData("restore")]
-    [InlineData("etcd")]
     [InlineData("shadow")]
     public void Generated_manifests_match_the_golden_files(string directory)
     {

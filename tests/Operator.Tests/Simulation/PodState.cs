@@ -32,9 +32,6 @@ sealed record PodState(string Image)
     /// <summary>The termination message of the restore container, or <c>null</c> if it has not run.</summary>
     public string? RestoreMessage { get; init; }
 
-    /// <summary>The pod IP while the etcd migration container is running.</summary>
-    public string? MigrationIp { get; init; }
-
     /// <summary>
     /// Builds the pod status. Conditions that have not changed in <paramref name="pod"/> keep their transition time.
     /// </summary>
@@ -42,10 +39,7 @@ sealed record PodState(string Image)
     {
         var status = new JsonObject
         {
-            ["phase"] =
-                (Ip is null && Restarts == 0) || RestoreMessage is { Length: > 0 } || MigrationIp is not null
-                    ? "Pending"
-                    : "Running",
+            ["phase"] = (Ip is null && Restarts == 0) || RestoreMessage is { Length: > 0 } ? "Pending" : "Running",
             ["conditions"] = new JsonArray(
                 Condition(pod, "PodScheduled", true, now),
                 Condition(pod, "Ready", Ready && !AgentIsDown, now)
@@ -60,7 +54,7 @@ sealed record PodState(string Image)
         }
         if (InitContainer() is { } initial)
             status["initContainerStatuses"] = new JsonArray(initial);
-        if ((Ip ?? MigrationIp) is { } ip)
+        if (Ip is { } ip)
             status["podIP"] = ip;
         return status;
     }
@@ -102,11 +96,8 @@ sealed record PodState(string Image)
         return container;
     }
 
-    JsonObject? InitContainer()
-    {
-        if (MigrationIp is not null)
-            return StatusOf(ContainerNames.Migrate, ready: false, 0, Running());
-        return RestoreMessage is null
+    JsonObject? InitContainer() =>
+        RestoreMessage is null
             ? null
             : StatusOf(
                 ContainerNames.Restore,
@@ -114,7 +105,6 @@ sealed record PodState(string Image)
                 Restarts,
                 Terminated(RestoreMessage.Length == 0 ? 0 : 1, RestoreMessage)
             );
-    }
 
     JsonObject StatusOf(string name, bool ready, int restarts, JsonObject state) =>
         new()

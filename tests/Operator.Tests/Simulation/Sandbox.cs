@@ -15,9 +15,6 @@ sealed class Sandbox
     /// does not exist or has not run yet.
     /// </summary>
     public string? RestoreMessage { get; set; }
-
-    /// <summary>The pod IP while the etcd migration container is running.</summary>
-    public string? MigrationIp { get; set; }
     public int Restarts { get; set; }
 
     /// <summary>The time at which the store container started, if that container is going to crash.</summary>

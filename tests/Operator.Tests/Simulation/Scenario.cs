@@ -1,7 +1,7 @@
 using Operator.Api;
 using Operator.Core.Auth;
-using Operator.Core.Migration;
 using Operator.Core.Model;
+using Operator.Core.Replication;
 using Xunit;
 
 namespace Operator.Tests;
@@ -420,25 +420,22 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
         }),
         new("migrated from etcd after a wrong endpoint is corrected", simulation =>
         {
-            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://typo:2379"));
+            simulation.Apply(Cluster, ShadowOf(Spec(3), "http://typo:2379"));
             simulation.RunUntil(
-                () => simulation.ReasonOf(Cluster) == MigrationReasons.EtcdUnreachable,
-                TimeSpan.FromMinutes(1),
+                () => simulation.ReasonOf(Cluster) == ReplicationReasons.SourceUnreachable,
+                TimeSpan.FromMinutes(2),
                 () => simulation.Describe(Cluster)
             );
             simulation.Store.Etcd.Running.Add("http://etcd:2379");
-            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://etcd:2379"));
-            simulation.RunUntil(
-                () => simulation.ReasonOf(Cluster) == Reason.FollowingEtcd,
-                TimeSpan.FromMinutes(1),
-                () => simulation.Describe(Cluster)
-            );
-            simulation.Run(TimeSpan.FromMinutes(5));
-            Assert.Empty(simulation.Store.Groups);
-            Assert.Empty(simulation.Store.Etcd.Frozen);
-            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://etcd:2379", switchOver: true));
+            simulation.Apply(Cluster, ShadowOf(Spec(3), "http://etcd:2379"));
             simulation.RunUntilSettled(Cluster);
-            Assert.Equal(["http://etcd:2379"], simulation.Store.Groups.Select(group => group.RestoredFrom));
+            simulation.Run(TimeSpan.FromMinutes(5));
+            Assert.Empty(simulation.Store.Etcd.Frozen);
+            simulation.Apply(Cluster, ShadowOf(Spec(3), "http://etcd:2379", switchOver: true));
+            simulation.RunUntilSettled(Cluster);
+            Assert.Equal(["http://etcd:2379"], simulation.Store.Etcd.Frozen);
+            ApplyAndSettle(simulation, 3);
+            Assert.Single(simulation.Store.Groups);
         }),
         new("restored in place", simulation =>
         {
@@ -611,13 +608,10 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
         simulation.RunUntilSettled(Cluster);
     }
 
-    public static StoreClusterSpec MigratingFrom(StoreClusterSpec spec, string endpoint, bool switchOver = false) =>
+    public static StoreClusterSpec ShadowOf(StoreClusterSpec spec, string endpoint, bool switchOver = false) =>
         spec with
         {
-            Bootstrap = new BootstrapSpec
-            {
-                Etcd = new EtcdSourceSpec { Endpoints = [endpoint], SwitchOver = switchOver },
-            },
+            Shadow = new ShadowSpec { Endpoints = [endpoint], SwitchOver = switchOver },
         };
 
     public static StoreClusterSpec Restored(StoreClusterSpec spec, string bucket) =>

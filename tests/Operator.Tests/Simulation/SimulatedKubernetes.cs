@@ -414,8 +414,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         var hasData = store.DiskOf((string)claim["metadata"]!["uid"]!).Group is not null;
         if (!Restore(pod, sandbox, hasData, out var restored))
             return;
-        if (!Migrate(pod, sandbox, (string)claim["metadata"]!["uid"]!, ref restored))
-            return;
         var containers = pod["spec"]!["containers"]!.AsArray();
         var parsedFlags = FlagsOf(containers[0]!);
         if ((containers[0]!["env"] as JsonArray)?.Any(one => (string?)one!["name"] == "STORE_PEER_NAMESPACE") == true)
@@ -484,30 +482,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         return false;
     }
 
-    /// <summary>Runs the etcd migration init container, if the pod has one.</summary>
-    /// <returns><c>false</c> while the container is still replicating data from etcd.</returns>
-    bool Migrate(JsonObject pod, Sandbox sandbox, string claim, ref IReadOnlyDictionary<string, string>? flags)
-    {
-        if (
-            (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
-                (string)container!["name"]! == ContainerNames.Migrate
-            )
-                is not { } copy
-            || store.DiskOf(claim).Group is not null
-        )
-            return true;
-        flags = FlagsOf(copy);
-        if (sandbox.MigrationIp is null)
-            store.Etcd.Begin(sandbox.MigrationIp = AddressOf(++addresses), flags["from"]);
-        if (
-            (string?)AnnotationsOf(pod)?[Annotations.SwitchOver] != "true"
-            || !store.Etcd.SwitchOver(sandbox.MigrationIp)
-        )
-            return false;
-        sandbox.MigrationIp = null;
-        return true;
-    }
-
     /// <summary>Parses the flags in a container's arguments.</summary>
     static Dictionary<string, string> FlagsOf(JsonNode container) =>
         SimulatedStore.Flags(container["args"]!.AsArray().Select(argument => (string)argument!));
@@ -524,8 +498,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         if (sandbox.Process is not null)
             store.Stop(sandbox.Process);
-        if (sandbox.MigrationIp is { } copying)
-            store.Etcd.End(copying);
         sandboxes.Remove((string)pod["metadata"]!["uid"]!);
         table.Remove(Pods, ObjectTable.KeyOf(pod));
     }
@@ -554,7 +526,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             JustCrashed = time.GetUtcNow() - sandbox.CrashedAt < TimeSpan.FromSeconds(2),
             ImageIsMissing = MissingImages.Contains(image),
             RestoreMessage = sandbox.RestoreMessage,
-            MigrationIp = sandbox.MigrationIp,
         };
         if (sandbox.LastReport is { } last && last.Pod == pod && last.State == state)
         {

@@ -35,8 +35,6 @@ sealed class SimulatedMembers(
         CancellationToken cancellationToken
     )
     {
-        if (endpoint.Port == Ports.Agent && store.Etcd.Respond(endpoint.Ip) is { } copy)
-            return copy;
         if (store.At(endpoint.Ip) is not { } process || store.ShouldDrop())
             throw new HttpRequestException($"connection refused: {endpoint.Ip}");
         if (endpoint.Port == Ports.Agent)
@@ -116,6 +114,10 @@ sealed class SimulatedMembers(
     IMessage HandleMoves(StoreProcess process, string method, byte[] body)
     {
         RequireLeader(process);
+        if (process.Group.Shadow is { HasReplacedEtcd: false } shadow)
+            return method is "Status"
+                ? shadow.Describe(process)
+                : writes.Write($"Shadow{method}", () => shadow.Change(process, method));
         var moves = process.Group.Users.Moves;
         return method is "Status"
             ? moves.Reply(store, method, body)

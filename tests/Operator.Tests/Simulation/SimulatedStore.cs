@@ -86,6 +86,9 @@ sealed class StoreGroup(string token, ulong id, TimeProvider time)
     /// </summary>
     public string? RestoredFrom { get; init; }
 
+    /// <summary>The link to etcd, or <c>null</c> unless the cluster was bootstrapped as a shadow.</summary>
+    public SimulatedShadow? Shadow { get; set; }
+
     /// <summary>
     /// Whether the StoreCluster was deleted. Any remaining resources then have no owner, and a new cluster with the
     /// same name starts at revision 1.
@@ -174,6 +177,8 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
         if (disk.Group!.Find(disk.MemberId) is not { } member)
             return (null, SimulatedExit.Removed);
         member.Name = name;
+        if (flags.ContainsKey("shadow-of"))
+            disk.Group.Shadow ??= new SimulatedShadow(Etcd);
         var process = new StoreProcess(ip, name, disk.Group, disk.MemberId, disk)
         {
             Certificates = certificates,
@@ -261,8 +266,7 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
             Violations.Add($"a second cluster was bootstrapped with the token {token}");
         var group = new StoreGroup(token, Hash(token), time)
         {
-            // The data comes from a backup location, or from the etcd cluster of a migration.
-            RestoredFrom = restore?.GetValueOrDefault("location") ?? restore?["from"],
+            RestoredFrom = restore?["location"],
             RevisionBump = RevisionBumpOf(restore),
         };
         if (

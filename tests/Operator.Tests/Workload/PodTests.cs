@@ -157,7 +157,7 @@ public sealed class PodTests
         "bootstrap: {restore: {snapshot: {url: 'https://a/b',"
             + " credentialsSecretRef: {name: a}, caSecretRef: {name: a}}}}"
     )]
-    [InlineData("bootstrap: {etcd: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: a}}}")]
+    [InlineData("shadow: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: a}}")]
     public void Every_volume_that_the_operator_adds_is_reserved_or_scratch_space(string spec) =>
         Assert.All(Pod("", spec).Volumes.Where(volume => volume.EmptyDir is null), volume =>
             Assert.Matches(PodTemplateRules.ReservedVolumes, volume.Name)

@@ -4,7 +4,6 @@ using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Client;
 using Store.Protocol;
-using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.Startup;
 using static Store.Cli.Options.CommandOptions;
@@ -30,27 +29,9 @@ static class MigrateCommand
         """;
 
     static readonly Option<string> From = Vocabulary.From(
-            "Client URLs of the source cluster, which must run etcd 3.4 or later (required). If one URL does not"
-                + " respond, the next is used."
-        ),
-        CredentialsDir = Value(
-            "--credentials-dir",
-            "DIR",
-            "Directory that contains any of ca.crt, tls.crt, tls.key and etcd-root-password. Replaces the individual"
-                + " credential options."
-        ),
-        PromoteFile = Value(
-            "--promote-file",
-            "FILE",
-            "Run unattended, for example in a pod: retry after every failure, and switch over when FILE contains"
-                + " 'true'."
-        ),
-        StatusUrl = Value(
-            "--listen-status-urls",
-            "URL",
-            "URL that serves the migration progress as JSON at /status. Requires --promote-file.",
-            "http://127.0.0.1:2385"
-        );
+        "Client URLs of the source cluster, which must run etcd 3.4 or later (required). If one URL does not respond,"
+            + " the next is used."
+    );
 
     static readonly Option<bool> Promote = Vocabulary.Promote(
         "Switch over as soon as replication has caught up with etcd."
@@ -66,9 +47,12 @@ static class MigrateCommand
 
     public static Command Create()
     {
-        var command = new Command("migrate", Description)
-            .WithOptions([From, .. ConnectionSettings.All, CredentialsDir])
-            .WithOptions([Promote, PromoteFile, StatusUrl, .. Member.All]);
+        var command = new Command("migrate", Description).WithOptions([
+            From,
+            .. ConnectionSettings.All,
+            Promote,
+            .. Member.All,
+        ]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -98,14 +82,6 @@ static class MigrateCommand
             signal.Cancel = true;
             requested.TrySetResult();
         });
-        if (parsed.GetValue(PromoteFile) is { } file)
-        {
-            await new UnattendedMigration(Open, member, file, PodIdentity.Current, Report).RunAsync(
-                parsed.GetUrl(StatusUrl)!,
-                signals.Stopping
-            );
-            return;
-        }
         if (parsed.GetValue(Promote))
             requested.SetResult();
         else
@@ -115,7 +91,8 @@ static class MigrateCommand
                 if (Console.In.ReadLine() is not null)
                     requested.TrySetResult();
             });
-        using var etcd = Open();
+        var flags = FlagReader.WithVariables(parsed);
+        using var etcd = new EtcdClient([.. urls.Select(url => new MemberClient(ConnectionSettings.Read(flags, url)))]);
         var switchOver = new SwitchOver(_ => requested.Task, "press Enter to switch over or Ctrl-C to cancel");
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
         var log = member.WalDirectory is { } directory ? $"--wal-dir {directory} " : "";
@@ -123,8 +100,6 @@ static class MigrateCommand
             $"Stop etcd and start StoreCluster in its place: store --data-dir {member.DataDirectory} {log}--name"
                 + $" {member.Name} ..."
         );
-
-        EtcdClient Open() => new([.. urls.Select(url => new MemberClient(SourceOf(parsed, url)))]);
     }
 
     static void Report(string progress) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {progress}");
@@ -135,34 +110,5 @@ static class MigrateCommand
             throw new ConfigurationException("--from must be an etcd client URL, such as https://127.0.0.1:2379");
         if (parsed.GetValue<string>("--data-dir") is null)
             throw new ConfigurationException("--data-dir is required; it specifies the data directory to create");
-        if (parsed.IsSpecified(StatusUrl) && !parsed.IsSpecified(PromoteFile))
-            throw new ConfigurationException("--listen-status-urls requires --promote-file");
-        if (parsed.GetUrl(StatusUrl) is not { Scheme: "http" })
-            throw new ConfigurationException("--listen-status-urls must be an HTTP URL such as http://127.0.0.1:2385");
-    }
-
-    static MemberOptions SourceOf(ParseResult parsed, Uri url)
-    {
-        var settings = ConnectionSettings.Read(FlagReader.WithVariables(parsed), url);
-        if (parsed.GetValue(CredentialsDir) is not { } directory)
-            return settings;
-        string? FindFile(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
-        var cert = FindFile("tls.crt");
-        var key = FindFile("tls.key");
-        var password = FindFile("etcd-root-password");
-        if (cert is null != key is null)
-            throw new MigrationException(
-                $"{directory} contains only one of tls.crt and tls.key; provide both or neither",
-                SourceFailure.CredentialsInvalid
-            );
-        return settings with
-        {
-            CAFile = FindFile("ca.crt"),
-            CertFile = cert,
-            KeyFile = key,
-            User = password is null ? null : "root",
-            Password = null,
-            PasswordFile = password,
-        };
     }
 }

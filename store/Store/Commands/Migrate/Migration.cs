@@ -28,6 +28,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
 
     volatile StagedTarget? target;
     long fencedAt;
+    ulong etcdClusterId;
 
     /// <summary>
     /// The data directory of a stopped shadow of etcd, or <c>null</c>. The migration then continues a clone of it, so
@@ -35,20 +36,8 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     /// </summary>
     public string? Shadow { get; init; }
 
-    /// <summary>The current stage, for progress reporting while the migration runs.</summary>
-    public MigrationStage Stage =>
-        MayBeFenced ? MigrationStage.SwitchingOver
-        : Revision is null ? MigrationStage.Copying
-        : MigrationStage.Following;
-
     /// <summary>The latest replicated revision, or <c>null</c> while the snapshot is being copied.</summary>
-    public long? Revision => target?.View is { Replication.IsCopying: false } view ? view.Revision.Value : null;
-
-    /// <summary>The ID of the source etcd cluster, or zero before its first response.</summary>
-    public ulong Cluster { get; private set; }
-
-    /// <summary>The reason that the copy was restarted, or <c>null</c> during the first attempt.</summary>
-    public string? RestartReason { get; private set; }
+    long? Revision => target?.View is { Replication.IsCopying: false } view ? view.Revision.Value : null;
 
     LinkState? Link => target?.View.Replication.Cluster;
 
@@ -58,14 +47,13 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     /// Returns the new cluster's IDs and its only member. IDs derive from the token and the peer URLs, which are often
     /// the same as etcd's. The changed token keeps the two clusters distinct, so their members reject each other.
     /// </summary>
-    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) MembershipOf(
-        ServerOptions member
-    ) => InitialMembership.FromOptions(member with { InitialClusterToken = $"{member.InitialClusterToken}/migrated" });
+    static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) MembershipOf(ServerOptions member) =>
+        InitialMembership.FromOptions(member with { InitialClusterToken = $"{member.InitialClusterToken}/migrated" });
 
     public async Task RunAsync(CancellationToken stopping)
     {
         // A connection error is retried only after etcd has responded, because it could be caused by a wrong option.
-        Cluster = (await etcd.HeaderAsync(stopping)).ClusterId;
+        etcdClusterId = (await etcd.HeaderAsync(stopping)).ClusterId;
         using var staged = Shadow is null ? CreateDirectory() : StagedDataDirectory.Clone(Shadow, member.DataDirectory);
         var standby = new StagedTarget(staged.State);
         if (Shadow is null)
@@ -107,7 +95,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         {
             Epochs = copy.Replication.Epochs,
         };
-        source.Interrupted += reason => log(RestartReason = $"{reason}; restarting from a new snapshot");
+        source.Interrupted += reason => log($"{reason}; restarting from a new snapshot");
         source.Fenced += () =>
         {
             fencedAt = Stopwatch.GetTimestamp();
@@ -168,14 +156,14 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
             var plan = await RetryAsync(() => worker.RunSessionAsync(canceled), canceled);
             if (plan?.Problem is not null)
                 throw new MigrationException(
-                    $"etcd is no longer the cluster that was copied ({Cluster:x}), or has lost data; restart"
+                    $"etcd is no longer the cluster that was copied ({etcdClusterId:x}), or has lost data; restart"
                         + " the migration"
                 );
             if (Link?.Link.SwitchoverFailure is { } failure)
                 throw new MigrationException(failure.Message);
             if (plan?.Action == LinkAction.Copy && target!.View is { Replication.IsCopying: false } view)
                 log(
-                    $"copied etcd cluster {Cluster:x} at revision {view.Revision}: {view.KeyCount} keys,"
+                    $"copied etcd cluster {etcdClusterId:x} at revision {view.Revision}: {view.KeyCount} keys,"
                         + $" {view.LeaseCount} leases"
                 );
         }
@@ -299,13 +287,6 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     }
 
     static Command CommandOf(LinkRequest request) => new() { Replication = new() { Request = request } };
-}
-
-enum MigrationStage
-{
-    Copying,
-    Following,
-    SwitchingOver,
 }
 
 /// <summary>Describes how the switchover is triggered.</summary>

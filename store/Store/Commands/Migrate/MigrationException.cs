@@ -11,10 +11,8 @@ namespace Store.Commands.Migrate;
 /// Represents a migration failure. The message is a single line that states the problem and the remedy. The failures
 /// of etcd and of the connection to it are instances of <see cref="ReplicationException"/> instead.
 /// </summary>
-sealed class MigrationException(string message, SourceFailure failure = SourceFailure.Failed) : Exception(message)
+sealed class MigrationException(string message) : Exception(message)
 {
-    public SourceFailure Failure { get; } = failure;
-
     /// <summary>Returns whether the exception is an expected migration failure rather than a bug.</summary>
     public static bool IsExpected(Exception e) =>
         e

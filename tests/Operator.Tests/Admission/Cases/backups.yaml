@@ -48,15 +48,6 @@
   rejected: "omit 'backupSetID'"
 - spec: {bootstrap: {restore: {snapshot: {path: a.db}}}}
   rejected: "one of 'url' and 'from'"
-- spec: {bootstrap: {etcd: {endpoints: ['https://etcd-0.etcd:2379/']}}}
-- spec: {bootstrap: {etcd: {endpoints: []}}}
-  rejected: 'at least one etcd client URL'
-- spec: {bootstrap: {etcd: {endpoints: ['etcd:2379']}}}
-  rejected: 'such as https://'
-- spec: {bootstrap: {etcd: {endpoints: ['http://a:2379,http://b:2379']}}}
-  rejected: 'such as https://'
-- spec: {bootstrap: {etcd: {endpoints: ['http://a']}, restore: {backupRef: {name: a}}}}
-  rejected: "one of 'restore' and 'etcd'"
 
 # The credentials and endpoint of a restore source can change, but the source itself is immutable.
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}

@@ -44,7 +44,7 @@
   rejected: choose another mountPath
 - spec: { podTemplate: { spec: { containers: [{ name: store, env: [{ name: ETCD_NAME, value: a }] }] } } }
   rejected: use spec.server.extraArgs
-- spec: { podTemplate: { spec: { containers: [{ name: migrate }] } } }
+- spec: { podTemplate: { spec: { containers: [{ name: restore }] } } }
   rejected: move the entry to initContainers
 - spec: { podTemplate: { spec: { initContainers: [{ name: store }] } } }
   rejected: "move the entry to the 'containers' list"

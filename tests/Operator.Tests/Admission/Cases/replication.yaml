@@ -18,6 +18,11 @@
 - spec: {shadow: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: etcd}, rateLimit: 16Mi,
     verificationIntervalSeconds: 60, switchOver: true, rejoin: {timeline: 1, revision: 7}},
     bootstrap: {existingBackups: Ignore}, replication: {credentialsSecretRef: {name: key}}}
+- spec: {shadow: {endpoints: ['https://etcd-0.etcd:2379/']}}
+- spec: {shadow: {endpoints: ['etcd:2379']}}
+  rejected: 'such as https://'
+- spec: {shadow: {endpoints: ['http://a:2379,http://b:2379']}}
+  rejected: 'such as https://'
 - spec: {shadow: {endpoints: []}}
   rejected: 'at least one etcd client URL'
 - spec: {shadow: {endpoints: ['https://a:2379'], rateLimit: 64}}
@@ -27,8 +32,6 @@
   rejected: 'cannot have tenants or replication.sites'
 - spec: {shadow: {endpoints: ['https://a:2379']}, auth: {rootSecretRef: {name: root}}, tenants: {}}
   rejected: 'cannot have tenants or replication.sites'
-- spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {etcd: {endpoints: ['https://a:2379']}}}
-  rejected: 'gets its data from etcd'
 - spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {restore: {backupRef: {name: nightly}}}}
   rejected: 'gets its data from etcd'
 - spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {existingBackups: Restore}}
