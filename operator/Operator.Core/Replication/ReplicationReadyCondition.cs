@@ -72,6 +72,7 @@ static class ReplicationReadyCondition
         problem.Kind switch
         {
             LinkProblemKind.SourceUnreachable => ReplicationReasons.SourceUnreachable,
+            LinkProblemKind.CopyPending => ReplicationReasons.Copying,
             LinkProblemKind.Diverged => ReplicationReasons.Diverged,
             LinkProblemKind.AccessDenied or LinkProblemKind.OtherIdentity => ReplicationReasons.SourceRejected,
             _ => ReplicationReasons.ReplicationBlocked,

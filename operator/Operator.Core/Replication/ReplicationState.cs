@@ -121,4 +121,5 @@ public enum LinkProblemKind
     InsufficientMemory,
     InsufficientDisk,
     DuplicateSite,
+    CopyPending,
 }

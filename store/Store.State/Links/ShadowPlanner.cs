@@ -22,8 +22,8 @@ public sealed class ShadowPlanner(StateView view, SourceInfo etcd, uint? checksu
     /// <summary>Why the data must be copied again, or <c>null</c> if the shadow has none or can follow.</summary>
     public Problem? CopyReason =>
         Link.Link is not { Stage: LinkStage.Following, Consent: null } ? null
-        : IsRestored ? NotReady("etcd was restored or replaced, so the shadow copies it into a new timeline")
-        : HasGap ? NotReady($"etcd has compacted the changes after revision {Last}, so the shadow copies it again")
+        : IsRestored ? Pending("etcd was restored or replaced, so the shadow copies it into a new timeline")
+        : HasGap ? Pending($"etcd has compacted the changes after revision {Last}, so the shadow copies it again")
         : null;
 
     /// <summary>
@@ -90,5 +90,5 @@ public sealed class ShadowPlanner(StateView view, SourceInfo etcd, uint? checksu
         return isStaged ? LinkAction.Stage : LinkAction.Copy;
     }
 
-    static Problem NotReady(string message) => Problems.Of(ProblemReason.SourceNotReady, message);
+    static Problem Pending(string message) => Problems.Of(ProblemReason.CopyPending, message);
 }

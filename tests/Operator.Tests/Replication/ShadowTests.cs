@@ -39,6 +39,19 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    public void A_shadow_that_downloads_a_new_snapshot_is_copying_and_not_blocked()
+    {
+        var site = Shadow();
+        Block(site, LinkProblemKind.CopyPending);
+        site.Reconcile();
+        Assert.Equal(("False", ReplicationReasons.Copying), site.Condition(ConditionTypes.Ready));
+
+        Block(site, LinkProblemKind.SourceNotReady);
+        site.Reconcile();
+        Assert.Equal(("False", ReplicationReasons.ReplicationBlocked), site.Condition(ConditionTypes.Ready));
+    }
+
+    [Fact]
     public void A_shadow_is_updated_and_scaled_like_any_cluster()
     {
         var site = Shadow();

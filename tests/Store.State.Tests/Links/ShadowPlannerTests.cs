@@ -108,7 +108,7 @@ public sealed class ShadowPlannerTests
     {
         Run(new() { Request = new() { Promote = new() } });
 
-        Assert.Equal(ProblemReason.SourceNotReady, Planner(Compacted(Last + 1)).Plan(isBackedUp: true).Problem?.Reason);
+        Assert.Equal(ProblemReason.CopyPending, Planner(Compacted(Last + 1)).Plan(isBackedUp: true).Problem?.Reason);
     }
 
     static SourceInfo Compacted(long revision)

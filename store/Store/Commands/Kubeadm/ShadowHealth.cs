@@ -49,7 +49,12 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
             { Link.Divergence: { } problem } => new(problem.Message, NeedsAction: true),
             { Progress.Problem: { } problem } => new(
                 problem.Message,
-                NeedsAction: problem.Reason is not (ProblemReason.SourceUnreachable or ProblemReason.SourceNotReady)
+                NeedsAction: problem.Reason
+                    is not (
+                        ProblemReason.SourceUnreachable
+                        or ProblemReason.SourceNotReady
+                        or ProblemReason.CopyPending
+                    )
             ),
             { Progress: { TotalBytes: > 0 } copy } => new($"copied {ByteSize.FormatBinary(copy.CopiedBytes)} of etcd"),
             { Link.Verification: null } => new("comparing its keys with etcd's"),
