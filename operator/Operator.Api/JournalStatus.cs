@@ -71,6 +71,14 @@ public sealed record JournalStatus
     )]
     public UpdateStatus? Update { get; init; }
 
+    [JsonPropertyName("image")]
+    [Doc("The image that was last accepted for status.featureLevel. Absent if it is the stable image.")]
+    public string? Image { get; init; }
+
+    [JsonPropertyName("upgradeTime")]
+    [Doc("Time at which all members were first ready with the image. Present until the upgrade is finalized.")]
+    public DateTime? UpgradedAt { get; init; }
+
     [JsonPropertyName("defaultImage")]
     [Doc(
         "The operator's default image that this cluster uses. It is adopted at bootstrap, or when the cluster gets a"

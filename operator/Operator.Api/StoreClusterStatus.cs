@@ -80,6 +80,15 @@ public sealed record StoreClusterStatus
     [Doc("The lowest version that any member reports.")]
     public string? Version { get; init; }
 
+    [Doc("The feature level, which selects the formats of the data. Only images that support it can run the cluster.")]
+    public int? FeatureLevel { get; init; }
+
+    [Doc("The highest feature level that all members support. Present only while it exceeds featureLevel.")]
+    public int? AvailableFeatureLevel { get; init; }
+
+    [Doc("Time from which spec.update.autoFinalizeAfterSeconds finalizes the current upgrade.")]
+    public DateTime? AutoFinalizeTime { get; init; }
+
     [Doc(
         "The value of the kubectl.kubernetes.io/restartedAt annotation. It is set once the requested restart of all"
             + " members is complete."
@@ -219,6 +228,22 @@ public sealed record StoreClusterStatus
     {
         get => Journal?.Update;
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { Update = value });
+    }
+
+    /// <inheritdoc cref="JournalStatus.Image"/>
+    [JsonIgnore]
+    public string? Image
+    {
+        get => Journal?.Image;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Image = value });
+    }
+
+    /// <inheritdoc cref="JournalStatus.UpgradedAt"/>
+    [JsonIgnore]
+    public DateTime? UpgradedAt
+    {
+        get => Journal?.UpgradedAt;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { UpgradedAt = value });
     }
 
     /// <inheritdoc cref="JournalStatus.DefaultImage"/>
@@ -381,7 +406,7 @@ public sealed record UpdateStatus
     public string? Stable { get; init; }
 
     [JsonPropertyName("stableImage")]
-    [Doc("The image of the stable template.")]
+    [Doc("The image of the stable template. Absent if it may not support the current feature level.")]
     public string? StableImage { get; init; }
 
     [JsonPropertyName("stableRevision")]

@@ -43,6 +43,27 @@ public sealed record UpdateSpec
     [Default(Pause)]
     [OneOf(Pause, Retry, Rollback)]
     public string OnFailure { get; init; } = Pause;
+
+    [Doc(
+        "Finalizes an upgrade by raising status.featureLevel to this value, such as 2, once all members run the desired"
+            + " image and are ready. This cannot be undone, and earlier images can no longer run the cluster. A value"
+            + " that the cluster has already reached has no effect."
+    )]
+    [Range(1, 1_000_000)]
+    public int? FeatureLevel { get; init; }
+
+    [Doc(
+        "Finalizes each upgrade automatically this many seconds after all members were first ready with the new image,"
+            + " such as 604800. If omitted, an upgrade can be rolled back until featureLevel is raised."
+    )]
+    [Range(0, 31_536_000)]
+    public int? AutoFinalizeAfterSeconds { get; init; }
+
+    [Doc(
+        "Roll out a new image without first checking in a separate pod that it can read the data. Set it if that pod"
+            + " cannot run, for example because of a ResourceQuota."
+    )]
+    public bool? SkipImageCheck { get; init; }
 }
 
 public sealed record UpdateWindowSpec

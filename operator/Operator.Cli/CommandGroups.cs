@@ -76,6 +76,12 @@ static class CommandGroups
                     [Name, .. WaitFlags]
                 ),
                 Define(
+                    "finalize",
+                    "Finalize an upgrade, which rules out a rollback",
+                    LifecycleCommands.FinalizeAsync,
+                    [Name, .. WaitFlags, Yes]
+                ),
+                Define(
                     "replace-member",
                     "Replace a member and its volume",
                     MemberCommands.ReplaceAsync,

@@ -10,6 +10,7 @@ using Operator.Core.Rollout;
 using Operator.Core.Storage;
 using Operator.Core.Tenants;
 using Operator.Core.Tls;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 
 namespace Operator.Core;
@@ -25,6 +26,7 @@ public static class Planner
     [
         new LifecycleFeature(),
         new RolloutFeature(),
+        new UpgradeFeature(),
         new StorageFeature(),
         new NetworkFeature(),
         new TlsFeature(),

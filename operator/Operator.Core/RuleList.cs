@@ -13,6 +13,7 @@ using Operator.Core.Spread;
 using Operator.Core.Storage;
 using Operator.Core.Tenants;
 using Operator.Core.Tls;
+using Operator.Core.Upgrade;
 
 namespace Operator.Core;
 
@@ -44,6 +45,8 @@ public static class RuleList
         new("AdoptOthers", GuardRules.Orphans),
         // Pods are labeled before a Service selects by that label, and also while a restore or a repair stops them.
         new("Routing", Routing.LabelPods) { RunsWhilePaused = true },
+        // The check precedes the rules that halt for a broken cluster, because another image may be the remedy.
+        new("ImageCheck", ImageCheck.Reconcile),
         // Carry out a StoreRestore. It is how a user recovers a broken cluster, so it precedes the rules that halt for
         // such a cluster, and those that would recreate the members that it stops.
         new(RuleNames.Restore, RestoreRules.Begin),
@@ -122,6 +125,8 @@ public static class RuleList
         new("Scale", MemberListAgreement.Require(MembershipRules.Scale)),
         // The volumes of removed members are deleted only after Scale has added their replacements.
         new("Leftover", MemberListAgreement.Require(VolumeRules.DeleteLeftoverClaims)),
+        // A finalization cannot be undone, so it follows every change of the members.
+        new("Finalize", Finalization.Reconcile),
         // These rules are last, because they must not delay other work. A StorageClass may never accept a change.
         new("Expand", VolumeSizes.Expand),
         new("ModifyVolumes", VolumeRules.Modify),

@@ -156,8 +156,11 @@ sealed class World
                 DeletionTimestamp = deleting ? Now : null,
             },
             Spec = spec,
-            Status = status,
+            Status = status is { ClusterToken: not null } ? status with { Image = AcceptedImage(status) } : status,
         };
+
+    /// <summary>Simulates a passed image check, which the tests in the Upgrade directory cover.</summary>
+    string AcceptedImage(StoreClusterStatus current) => StoreImage.Resolve(spec, current.DefaultImage ?? image);
 
     public ClusterView View()
     {

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0cab70fdc21dbb40"
+    storecluster.io/schema-hash: f8fa8dd9b5b85943
 spec:
   group: storecluster.io
   names:
@@ -873,6 +873,8 @@ spec:
                             message: the operator manages this flag; use spec.auth instead
                           - rule: "!self.matches('^--(auto-compaction-)')"
                             message: the operator manages this flag; use spec.server.autoCompaction instead
+                          - rule: "!self.matches('^--(auto-finalize-after(=|$))')"
+                            message: the operator manages this flag; use spec.update.autoFinalizeAfterSeconds instead
                           - rule: "!self.matches('^--(auto-tls(=|$)|cert-file(=|$)|key-file(=|$)|trusted-ca-file(=|$))')"
                             message: the operator manages this flag; use spec.tls.client instead
                           - rule: "!self.matches('^--(advertise-)')"
@@ -2114,6 +2116,21 @@ spec:
                         - Pause
                         - Retry
                         - Rollback
+                    featureLevel:
+                      type: integer
+                      format: int32
+                      description: Finalizes an upgrade by raising status.featureLevel to this value, such as 2, once all members run the desired image and are ready. This cannot be undone, and earlier images can no longer run the cluster. A value that the cluster has already reached has no effect.
+                      minimum: 1
+                      maximum: 1000000
+                    autoFinalizeAfterSeconds:
+                      type: integer
+                      format: int32
+                      description: Finalizes each upgrade automatically this many seconds after all members were first ready with the new image, such as 604800. If omitted, an upgrade can be rolled back until featureLevel is raised.
+                      minimum: 0
+                      maximum: 31536000
+                    skipImageCheck:
+                      type: boolean
+                      description: Roll out a new image without first checking in a separate pod that it can read the data. Set it if that pod cannot run, for example because of a ResourceQuota.
                   description: Settings for rolling updates, which restart the members when their pod template changes.
                   nullable: true
                 healing:
@@ -5383,6 +5400,18 @@ spec:
                 version:
                   type: string
                   description: The lowest version that any member reports.
+                featureLevel:
+                  type: integer
+                  format: int32
+                  description: The feature level, which selects the formats of the data. Only images that support it can run the cluster.
+                availableFeatureLevel:
+                  type: integer
+                  format: int32
+                  description: The highest feature level that all members support. Present only while it exceeds featureLevel.
+                autoFinalizeTime:
+                  type: string
+                  format: date-time
+                  description: Time from which spec.update.autoFinalizeAfterSeconds finalizes the current upgrade.
                 restartedAt:
                   type: string
                   description: The value of the kubectl.kubernetes.io/restartedAt annotation. It is set once the requested restart of all members is complete.

@@ -52,7 +52,7 @@ groups:
           description: User action is required. Check the reason and message of the Stalled condition.
           runbook_url: operator/docs/runbooks.md#storeclusterstalled
       - alert: StoreClusterBlocked
-        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|CARotationPending"}) == 1
+        expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FinalizationPending|CARotationPending"}) == 1
         for: 30m
         labels:
           severity: warning

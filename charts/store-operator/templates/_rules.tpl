@@ -85,8 +85,9 @@ runs without them if watchNamespaces is set.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [patch, delete]
-# Before a rolling update deletes a pod, a dry run checks that its replacement would be admitted. Before a restore stops
-# the members, a pod reads the backups, and a dry run checks that an additional PVC can be created.
+# Before a rolling update deletes a pod, a pod checks any new image, and a dry run checks that the replacement would be
+# admitted. Before a restore stops the members, a pod reads the backups, and a dry run checks that an additional PVC can
+# be created.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [create]

@@ -43,8 +43,8 @@ spec:
       message: the operator may only write objects that have a storecluster.io label or annotation
     - expression: >-
         !(variables.kind in ['Pod', 'PersistentVolumeClaim']) || request.operation != 'CREATE' || request.dryRun
-        || (variables.kind == 'Pod' && variables.metadata.name.startsWith('restore-check-'))
-      message: the operator may create pods and PVCs only as a dry run, except for the check before a restore
+        || (variables.kind == 'Pod' && variables.metadata.name.matches('^(restore|image)-check-'))
+      message: the operator may create pods and PVCs only as a dry run, except to check backups or an image
     - expression: >-
         variables.kind != 'Pod' || request.operation != 'UPDATE' || variables.written.spec == dyn(oldObject).spec
       message: the operator may only change the metadata of a pod

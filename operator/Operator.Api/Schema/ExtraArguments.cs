@@ -12,6 +12,7 @@ static class ExtraArguments
     {
         ["auth-setup-password"] = "spec.auth",
         ["auto-compaction-"] = "spec.server.autoCompaction",
+        ["auto-finalize-after"] = "spec.update.autoFinalizeAfterSeconds",
         ["auto-tls"] = "spec.tls.client",
         ["advertise-"] = "spec.services.members",
         ["cert-file"] = "spec.tls.client",

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Operator.Cli.Platform;
 using Operator.Core.Model;
 
@@ -16,6 +17,34 @@ static class LifecycleCommands
                 "Restarted.",
                 current.Status?.RestartedAt == current.GetAnnotation(Annotations.RestartedAt)
             )
+        );
+    }
+
+    public static async Task FinalizeAsync(Invocation run)
+    {
+        var cluster = await run.GetActiveClusterAsync();
+        var name = $"StoreCluster {cluster.Namespace()}/{cluster.Name()}";
+        if (cluster.Status is not { FeatureLevel: { } current })
+            throw new PluginException($"{name} has not reported its feature level yet");
+        // During a rolling update, the available level is still that of the previous image.
+        if (
+            !OperationProgress.Evaluate(cluster, "").Done
+            || Conditions.Find(cluster.Status.Conditions, ConditionTypes.UpdatePending) is not null
+        )
+            throw new PluginException($"{name} is not ready or has a pending update. Nothing was changed");
+        if (cluster.Status.AvailableFeatureLevel is not { } level)
+        {
+            Terminal.Print($"{name} is at feature level {current}, the highest that its members support.");
+            return;
+        }
+
+        await run.ConfirmAsync(
+            $"The feature level of {name} will be raised from {current} to {level}.",
+            "This cannot be undone. Images that do not support the new level can no longer run the cluster."
+        );
+        await run.Kubectl.SetSpecAsync(cluster, "update", new JsonObject { ["featureLevel"] = level });
+        await OperationProgress.FollowAsync(run, cluster, "finalization requested", now =>
+            OperationProgress.Evaluate(now, $"Finalized at feature level {level}.", now.Status?.FeatureLevel >= level)
         );
     }
 

@@ -58,6 +58,8 @@ static class StatusCommand
             Terminal.Print($"Endpoints: {string.Join(' ', endpoints)}");
         if (status.ClientSecretName is { } secret)
             Terminal.Print($"Client certificate: Secret {secret}");
+        if (status.FeatureLevel is { } level)
+            Terminal.Print($"Feature level: {level}{DescribeUpgrade(cluster.Name(), status)}");
         if (status.Replication is { Epoch: not null } replication)
             Terminal.Print($"Replication: {Describe(replication)}");
         if (status.Tenants is { } tenants && status.Replication is null or { Role: StandbyStatus.Primary })
@@ -78,6 +80,16 @@ static class StatusCommand
             )
         );
     }
+
+    static string DescribeUpgrade(string cluster, StoreClusterStatus status) =>
+        status.AvailableFeatureLevel is not null
+            ? $"; level {status.AvailableFeatureLevel} is available"
+                + (
+                    Terminal.FormatTime(status.AutoFinalizeTime) is { } time
+                        ? $", and will be finalized at {time}"
+                        : $" (run 'kubectl storecluster finalize {cluster}')"
+                )
+            : "";
 
     static string Describe(StandbyStatus status) =>
         (

@@ -17,6 +17,7 @@ using Operator.Core.Model;
 using Operator.Core.Replication;
 using Operator.Core.Rollout;
 using Operator.Core.Status;
+using Operator.Core.Upgrade;
 
 namespace Operator.Controller.Controllers;
 
@@ -102,7 +103,9 @@ sealed partial class StoreClusterController(
         var isNext = rollouts.Update(
             key,
             isWaiting: plan.Blocked.Any(blocked => blocked.Reason == Reason.RolloutThrottled),
-            isDone: step is null && diagnosis.Members.All(member => member is { Outdated: false, Ready: true })
+            isDone: step is null
+                && !view.IsImagePending
+                && diagnosis.Members.All(member => member is { Outdated: false, Ready: true })
         );
         if (isNext && step is null)
             return Result.Soon;
@@ -175,11 +178,11 @@ sealed partial class StoreClusterController(
         // voter joins. This is expected, so the step is retried every second.
         var isTransient = step is MemberChange;
         if (!isTransient)
-            rejected.Add(key, step, Reason.ObjectRejected, error.Message, view.ObservedAt);
+            rejected.Add(key, step, step.RejectionReason(), error.Message, view.ObservedAt);
         if (!isTransient && !plan.IsBlocking)
         {
             LogStepFailed(key, plan.Rule, error);
-            events.Record(entity, Reason.ObjectRejected, message);
+            events.Record(entity, step.RejectionReason(), message);
             return Result.Soon;
         }
 
@@ -202,7 +205,7 @@ sealed partial class StoreClusterController(
     bool RecordRetry(ObjectKey key, ClusterView view, Step step, ReconcileError? error)
     {
         var before = view.RejectedSteps[step.Identity()];
-        if (error is null && before.Reason == Reason.ObjectRejected)
+        if (error is null && before.Reason == step.RejectionReason())
         {
             rejected.Remove(key, step);
             return true;
@@ -256,8 +259,9 @@ sealed partial class StoreClusterController(
     }
 
     /// <summary>
-    /// Returns whether the step stops a member, changes the quorum or gives up a volume. Whether such a step is safe
-    /// depends on objects other than its target, which no precondition covers (see <see cref="CacheRefresher"/>).
+    /// Returns whether the step stops a member, changes the quorum, gives up a volume or rules out a rollback. Whether
+    /// such a step is safe depends on objects other than its target, which no precondition covers (see
+    /// <see cref="CacheRefresher"/>).
     /// </summary>
     static bool IsDisruptive(Step? step) =>
         step
@@ -267,7 +271,8 @@ sealed partial class StoreClusterController(
                 or Step.DeleteClaim
                 or Step.MarkClaim { Mark.IsRemoved: true }
                 or PromoteLearner
-                or RemoveMember;
+                or RemoveMember
+                or FinalizeUpgrade;
 
     /// <summary>
     /// Returns whether the step's result is cached immediately. Such a step is repeated only if another component

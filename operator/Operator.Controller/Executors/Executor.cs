@@ -11,6 +11,7 @@ using Operator.Core.Model;
 using Operator.Core.Replication;
 using Operator.Core.Restore;
 using Operator.Core.Tenants;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 
 namespace Operator.Controller.Executors;
@@ -42,6 +43,7 @@ sealed class Executor(
             AuthChange change => auth.ExecuteAsync(writer, change, cancellation),
             ReplicationChange change => replication.ExecuteAsync(writer, change, cancellation),
             TenantsChange change => ChangeTenantsAsync(tenants.Connect(view.Cluster, cancellation), change),
+            FinalizeUpgrade finalize => FinalizeAsync(view, finalize, cancellation),
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
@@ -50,6 +52,11 @@ sealed class Executor(
             _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
         };
     }
+
+    async Task<ReconcileError?> FinalizeAsync(ClusterView view, FinalizeUpgrade step, CancellationToken cancellation) =>
+        UpgradeClient.Connect(members, view, authentication.TokenOf(view.Cluster), cancellation) is { } client
+            ? await client.FinalizeAsync(step.FeatureLevel)
+            : new NoMemberAvailableError();
 
     static async Task<ReconcileError?> ChangeTenantsAsync(TenantClient? client, TenantsChange step) =>
         (client, step) switch

@@ -4,6 +4,7 @@ using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
+using Store.Protocol.Upgrades;
 
 namespace Operator.Controller.Members;
 
@@ -29,6 +30,7 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
     public Backup.BackupClient Backup => new(channel());
     public TenantService.TenantServiceClient Tenants => new(channel());
     public ReplicationService.ReplicationServiceClient Replication => new(channel());
+    public UpgradeService.UpgradeServiceClient Upgrades => new(channel());
 
     /// <summary>The options for a call that the member serves from memory.</summary>
     public CallOptions ShortTimeout => Options(TimeSpan.FromSeconds(2));

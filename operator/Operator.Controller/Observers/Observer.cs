@@ -11,6 +11,7 @@ using Operator.Core.Model;
 using Operator.Core.Network;
 using Operator.Core.Restore;
 using Operator.Core.Tls;
+using Operator.Core.Upgrade;
 
 namespace Operator.Controller.Observers;
 
@@ -74,6 +75,7 @@ sealed class Observer(
                 Unreadable = caches.UnreadableOf(key),
             }
                 .With(caches.PodDryRuns.GetValueOrDefault(key))
+                .With(new ImageCheckPod(caches.Pods.Get(new ObjectKey(key.Namespace, ImageCheckPod.NameOf(cluster)))))
                 .With(new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = policyPeers })
                 .With(
                     new BootstrapObservation
@@ -130,7 +132,9 @@ sealed class Observer(
             );
         observed = await replication.AddToAsync(observed, cancellation);
         observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
+        var upgrades = UpgradeClient.Connect(members, observed, authentication.TokenOf(cluster), cancellation);
         return observed
+            .With(upgrades is null ? null : await upgrades.StatusAsync())
             .With(await nodes.ObserveAsync(view, cancellation))
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
             .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });

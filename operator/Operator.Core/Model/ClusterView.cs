@@ -116,7 +116,16 @@ public sealed record ClusterView
     public IReadOnlyDictionary<MemberName, string> Rejections { get; init; } = new Dictionary<MemberName, string>();
 
     /// <summary>The image that the spec resolves to, given the default image that the cluster has adopted.</summary>
-    public string Image => StoreImage.Resolve(Spec, AdoptedDefaultImage);
+    public string RequestedImage => StoreImage.Resolve(Spec, AdoptedDefaultImage);
+
+    /// <summary>The image that pods are rendered with. See <see cref="AcceptedImage"/>.</summary>
+    public string Image => AcceptedImage.Of(this);
+
+    /// <summary>Whether the requested image is still being checked, or has been rejected.</summary>
+    public bool IsImagePending => Image != RequestedImage;
+
+    /// <summary>The current feature level, or the last known one if no member reported it.</summary>
+    public int? FeatureLevel => Observed<UpgradeState>()?.FeatureLevel ?? Status.FeatureLevel;
 
     /// <summary>
     /// The default image that this cluster has adopted. <c>RolloutThrottle</c> controls when the cluster switches to a

@@ -155,6 +155,9 @@ public static class Annotations
     /// <summary>The annotation that names the StoreRestore whose backups a pod checks.</summary>
     public const string Restore = "storecluster.io/restore";
 
+    /// <summary>The annotation that contains the fingerprint of the spec of a pod that checks an image.</summary>
+    public const string ImageCheck = "storecluster.io/image-check";
+
     /// <summary>The annotation that records when the operator last wrote a certificate Secret.</summary>
     public const string UpdatedAt = "storecluster.io/updated-at";
 

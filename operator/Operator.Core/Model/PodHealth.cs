@@ -66,6 +66,8 @@ public static class PodHealth
     /// </summary>
     public static bool CannotStart(V1Pod pod, MemberName member) => Evaluate(pod, member).CannotStart;
 
+    internal static bool IsPullFailure(V1ContainerStateWaiting wait) => ImageReasons.Contains(wait.Reason);
+
     public static Health Evaluate(V1Pod? pod, MemberName member)
     {
         if (pod is null)
@@ -171,7 +173,7 @@ public static class PodHealth
         V1ContainerStateWaiting wait
     )
     {
-        if (ImageReasons.Contains(wait.Reason))
+        if (IsPullFailure(wait))
         {
             return new Health(
                 MemberState.Failed,

@@ -25,6 +25,9 @@ public abstract record Step(string Description)
     /// </summary>
     public virtual string Identity() => ToString();
 
+    /// <summary>Returns the reason that is reported while the step fails.</summary>
+    public virtual Reason RejectionReason() => Reason.ObjectRejected;
+
     /// <summary>
     /// A step that records an intended operation in the status, before the operation has any side effects. The write is
     /// a compare-and-swap on the resource version.

@@ -1,4 +1,3 @@
-using k8s;
 using k8s.Models;
 using Operator.Api;
 using Operator.Core.Model;
@@ -12,7 +11,6 @@ namespace Operator.Core.Restore;
 /// </summary>
 public static class SourceCheck
 {
-    /// <summary>Returns the name of the pod. The chart's admission policy allows it by its prefix.</summary>
     public static string PodName(StoreRestore restore) => $"restore-check-{restore.Uid()}";
 
     /// <summary>Returns why the check failed, or <c>null</c> if it has not failed.</summary>
@@ -61,45 +59,11 @@ public static class SourceCheck
         var spec = set.Spec.Template.Spec;
         var container = spec.InitContainers.Single(IsRestore);
         container.Args = [.. container.Args, "--dry-run"];
-        container.VolumeMounts = [.. container.VolumeMounts.Where(mount => mount.Name != PodVolumes.Data().Name)];
-        spec.Volumes = [.. spec.Volumes.IntersectBy(container.VolumeMounts.Select(mount => mount.Name), v => v.Name)];
-        (spec.Containers, spec.InitContainers) = ([container], null);
-        (spec.RestartPolicy, spec.ReadinessGates, spec.TopologySpreadConstraints) = ("Never", null, null);
-        spec.Affinity = new() { NodeAffinity = spec.Affinity?.NodeAffinity, PodAffinity = NextToMembers(view) };
-        var owner = Labels.Owner(restore);
-        owner.BlockOwnerDeletion = null;
-        var added = InheritedMetadata.ForPods(view.Spec);
-        var metadata = new V1ObjectMeta
-        {
-            Name = PodName(restore),
-            NamespaceProperty = view.Namespace,
-            // Without the cluster's label, no Service or PodDisruptionBudget selects the pod.
-            Labels = UserLabels.Merge([new(Labels.ManagedBy, Labels.Operator)], added?.Labels),
-            Annotations = UserLabels.Merge([new(Annotations.Restore, restore.Name())], added?.Annotations),
-            OwnerReferences = [owner],
-        };
-        return new V1Pod { Metadata = metadata, Spec = spec }.Initialize();
+        var annotation = KeyValuePair.Create(Annotations.Restore, restore.Name());
+        return CheckPod.Build(view, PodName(restore), restore, annotation, CheckPod.Spec(view, spec, container));
     }
 
-    /// <summary>A backup volume with the access mode ReadWriteOnce is attached to a member's node.</summary>
-    static V1PodAffinity NextToMembers(ClusterView view)
-    {
-        var term = new V1PodAffinityTerm
-        {
-            LabelSelector = new() { MatchLabels = Labels.Selector(view.Name) },
-            TopologyKey = "kubernetes.io/hostname",
-        };
-        return new()
-        {
-            PreferredDuringSchedulingIgnoredDuringExecution = [new() { Weight = 100, PodAffinityTerm = term }],
-        };
-    }
-
-    /// <summary>Reads the container's state, because an injected sidecar can keep the pod running.</summary>
-    static V1ContainerStateTerminated? Exit(V1Pod? pod) =>
-        pod
-            ?.Status?.ContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Restore)
-            ?.State?.Terminated;
+    static V1ContainerStateTerminated? Exit(V1Pod? pod) => CheckPod.StateOf(pod, ContainerNames.Restore)?.Terminated;
 
     static bool IsRestore(V1Container container) => container.Name == ContainerNames.Restore;
 }

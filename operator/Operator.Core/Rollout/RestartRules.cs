@@ -6,6 +6,7 @@ using Operator.Core.Model;
 using Operator.Core.Network;
 using Operator.Core.Replication;
 using Operator.Core.Tls;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
@@ -114,7 +115,8 @@ static class RestartRules
             return closed;
         if (AwaitMinReady(diagnosis) is { } minReadyWait)
             return minReadyWait;
-        if ((rollout ?? QuotaGrowth.AwaitExpansion(diagnosis)) is { } later)
+        // Other changes wait for the image, because they may depend on it.
+        if ((rollout ?? ImageCheck.Evaluate(diagnosis.View) ?? QuotaGrowth.AwaitExpansion(diagnosis)) is { } later)
             return later;
         var next = Next(diagnosis, outdated);
         if (MemberService.IsAddressPending(diagnosis.View, next.Name))

@@ -55,20 +55,16 @@ static class Rollback
     public static UpdateStatus? BuildStatus(Diagnosis diagnosis, V1Condition ready)
     {
         var view = diagnosis.View;
+        var before = WithoutIncompatibleImage(view);
         if (diagnosis.InvalidSpec is not null || SpecRevisions.IsFrozen(view) || EffectiveSpec.IsRolledBack(view))
-            return view.Status.Update;
-        var kept = view.Status.Update is { Failed: not null } past
-            ? past with
-            {
-                Failed = null,
-                Message = null,
-            }
-            : view.Status.Update;
+            return before;
+        var kept = before is { Failed: not null } past ? past with { Failed = null, Message = null } : before;
         if (
             diagnosis.Members is not [{ DesiredTemplate: { } desired }, ..]
             // A cluster that is waiting for a rollout slot or an update window is ready, but still runs the previous
             // template.
             || diagnosis.Members.Any(member => member.Outdated)
+            || view.IsImagePending
             || ready.Status != "True"
             || Reasons.FromCondition(ready) == Reason.Suspended
         )
@@ -80,4 +76,13 @@ static class Rollback
             StableRevision = SpecRevisions.NameOf(view.Cluster),
         };
     }
+
+    /// <summary>A finalization outside the operator can precede the first time that all members are ready.</summary>
+    static UpdateStatus? WithoutIncompatibleImage(ClusterView view) =>
+        view.Status.Update is { StableImage: { } image } update && !AcceptedImage.HasRunAtCurrentLevel(view, image)
+            ? update with
+            {
+                StableImage = null,
+            }
+            : view.Status.Update;
 }

@@ -63,7 +63,8 @@ public static class RolloutThrottle
             : null;
     }
 
-    static bool HasNewImage(ClusterView view) => view.Image != StoreImage.Resolve(view.Spec, view.DefaultImage);
+    static bool HasNewImage(ClusterView view) =>
+        view.RequestedImage != StoreImage.Resolve(view.Spec, view.DefaultImage);
 
     /// <summary>
     /// Returns whether the spec equals the stable spec, in which case any template change must come from the operator.

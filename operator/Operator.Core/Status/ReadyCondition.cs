@@ -7,6 +7,7 @@ using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Replication;
 using Operator.Core.Storage;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 
 namespace Operator.Core.Status;
@@ -140,6 +141,11 @@ static class ReadyCondition
         var view = diagnosis.View;
         if (StorageCondition.Evaluate(diagnosis) is { Status: "False" } storage)
             return storage;
+        if (ImageCheck.Evaluate(view) is { } check)
+            return NotReady(
+                check.Reason == UpgradeReasons.CheckingImage ? Reason.Updating : check.Reason,
+                check.Message
+            );
         // The status is written before the step is executed, so report the update that is about to happen.
         if (plan.Step is Step.Apply { Object: V1StatefulSet set })
             return NotReady(Ongoing(diagnosis) ?? Reason.Updating, $"updating StatefulSet {set.Metadata.Name}");

@@ -60,10 +60,13 @@ static class EffectiveSpec
         SpecRevisions.Read(view, view.Status.Update?.StableRevision);
 
     /// <summary>
-    /// Returns whether a stable spec is available. A spec becomes stable once all members have been ready with it.
+    /// Returns whether a stable spec is available. A spec becomes stable once all members have been ready with it, and
+    /// is unavailable if its image may not support the current feature level.
     /// </summary>
     public static bool HasStableSpec(ClusterView view) =>
-        view.Status.Update?.StableImage is not null && StableSpec(view) is not null;
+        view.Status.Update?.StableImage is { } image
+        && AcceptedImage.HasRunAtCurrentLevel(view, image)
+        && StableSpec(view) is not null;
 
     /// <summary>
     /// Returns the fingerprint of the stable template, or <c>null</c> if it is unavailable or equals the desired

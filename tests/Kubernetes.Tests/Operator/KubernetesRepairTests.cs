@@ -70,9 +70,9 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
     [Soak(Shard.KubernetesRepair)]
     public Task The_plugin_restarts_all_members() => cluster.RunUnderWriteLoadAsync(output, async () =>
         {
-            var pods = await PodsAsync("metadata.uid");
+            var pods = await StoreClusterFixture.PodsAsync("metadata.uid");
             await PluginAsync("restart");
-            Assert.Empty(pods.Intersect(await PodsAsync("metadata.uid")));
+            Assert.Empty(pods.Intersect(await StoreClusterFixture.PodsAsync("metadata.uid")));
         });
 
     async Task<string> PluginAsync(string verb, params string[] arguments)
@@ -146,14 +146,14 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
         await cluster.RunUnderWriteLoadAsync(output, async () =>
         {
             var term = await cluster.Client.TermAsync();
-            var pods = await PodsAsync("metadata.uid");
+            var pods = await StoreClusterFixture.PodsAsync("metadata.uid");
             await SetWindowAsync(DateTime.UtcNow.AddMonths(6));
             await StoreClusterFixture.PatchAsync($$"""{"image": "localhost/store:{{RetaggedImage.Tag}}"}""");
             await StoreClusterFixture.UntilAsync("an update that is blocked outside its window", status =>
                 StoreClusterFixture.Blocked(status, "OutsideUpdateWindow") && StoreClusterFixture.Ready(status)
             );
             await cluster.Client.WaitForNextWriteAsync();
-            Assert.Equal(pods, await PodsAsync("metadata.uid"));
+            Assert.Equal(pods, await StoreClusterFixture.PodsAsync("metadata.uid"));
             await SetWindowAsync(DateTime.UtcNow);
             await StoreClusterFixture.UntilAsync("a member to restart", status => !StoreClusterFixture.Ready(status));
             await StoreClusterFixture.KillOperatorAsync();
@@ -163,7 +163,7 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
             );
             Assert.Equal(
                 [$"localhost/store:{RetaggedImage.Tag}"],
-                (await PodsAsync("spec.containers[0].image")).Distinct()
+                (await StoreClusterFixture.PodsAsync("spec.containers[0].image")).Distinct()
             );
             var elections = await cluster.Client.TermAsync() - term;
             output.WriteLine($"{elections} elections");
@@ -177,17 +177,9 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
             $$"""{"update": {"windows": [{"schedule": "{{from:m H d M}} *", "durationSeconds": 7200}]} }"""
         );
 
-    /// <summary>Returns one field of each member's pod.</summary>
-    static async Task<string[]> PodsAsync(string field)
-    {
-        string[] members = ["-l", $"storecluster.io/cluster={StoreClusterFixture.Name}"];
-        var response = await Kubectl.RunAsync(["get", "pods", .. members, "-o", $"jsonpath={{.items[*].{field}}}"]);
-        return response.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-    }
-
     [Fact]
     [Soak(Shard.KubernetesRepair)]
-    public Task A_bad_image_affects_only_one_member_and_reverting_the_spec_recovers_it() =>
+    public Task A_bad_image_is_rejected_and_affects_only_one_member_if_the_check_is_skipped() =>
         cluster.RunUnderWriteLoadAsync(output, async () =>
         {
             var former = await Kubectl.RunAsync(
@@ -199,6 +191,14 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
             );
             var image = former.Length == 0 ? "null" : $"\"{former}\"";
             await StoreClusterFixture.PatchAsync("""{"image":"localhost/store:none"}""");
+            await StoreClusterFixture.UntilAsync("the image check to fail", status =>
+                StoreClusterFixture.Reason(status, "Ready") == "ImagePullFailed"
+            );
+            Assert.DoesNotContain(
+                "localhost/store:none",
+                await StoreClusterFixture.PodsAsync("spec.containers[0].image")
+            );
+            await StoreClusterFixture.PatchAsync("""{"update": {"skipImageCheck": true}}""");
             await StoreClusterFixture.UntilAsync("the update to start", status =>
                 StoreClusterFixture.Condition(status, "UpdatePending") == "True" && !StoreClusterFixture.Ready(status)
             );
@@ -215,7 +215,7 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
                     .GetProperty("name")
                     .GetString()!
             );
-            await StoreClusterFixture.PatchAsync($$"""{"image": {{image}} }""");
+            await StoreClusterFixture.PatchAsync($$"""{"image": {{image}}, "update": {"skipImageCheck": null} }""");
             await StoreClusterFixture.UntilAsync("three ready members", status =>
                 StoreClusterFixture.IsReadyWith(status, 3)
             );

@@ -71,6 +71,14 @@ public sealed class StoreClusterFixture : IAsyncLifetime
     public static Task PatchAsync(string spec, string name = Name) =>
         Kubectl.RunAsync("patch", "storecluster", name, "--type=merge", "-p", $$"""{"spec": {{spec}} }""");
 
+    /// <summary>Returns one field of each member's pod.</summary>
+    public static async Task<string[]> PodsAsync(string field, string name = Name)
+    {
+        string[] members = ["-l", $"storecluster.io/cluster={name}"];
+        var response = await Kubectl.RunAsync(["get", "pods", .. members, "-o", $"jsonpath={{.items[*].{field}}}"]);
+        return response.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    }
+
     /// <summary>Returns the status if it reflects the current generation, and otherwise an empty object.</summary>
     public static async Task<JsonElement> StatusAsync(string name = Name, string @namespace = "default")
     {

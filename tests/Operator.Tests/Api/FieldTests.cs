@@ -93,6 +93,13 @@ public sealed class FieldTests
             TenantClusterTests.The_DataStore_Secret_has_what_Kamaji_needs_and_is_removed_on_request
         ),
         ["spec.disruption.budget"] = "A_PodDisruptionBudget_is_deleted_when_the_spec_disables_it",
+        ["spec.update.featureLevel"] = nameof(FinalizationTests.An_upgrade_can_be_rolled_back_until_it_is_finalized),
+        ["spec.update.autoFinalizeAfterSeconds"] = nameof(
+            FinalizationTests.The_delay_outlasts_restarts_of_the_operator_and_of_a_member
+        ),
+        ["spec.update.skipImageCheck"] = nameof(
+            ImageCheckTests.A_rejected_check_pod_is_reported_and_the_check_can_be_skipped
+        ),
         ["spec.update.order"] = "ByNumber_restarts_the_oldest_member_first_and_transfers_leadership_if_needed",
         ["spec.update.windows"] = "A_member_is_restarted_only_while_an_update_window_is_open",
         ["spec.update.minReadySeconds"] =

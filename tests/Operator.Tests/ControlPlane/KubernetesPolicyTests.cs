@@ -5,6 +5,7 @@ using Operator.Controller.KubernetesApi;
 using Operator.Core;
 using Operator.Core.Model;
 using Operator.Core.Restore;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 using Xunit;
 
@@ -151,6 +152,26 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
             "ServiceAccount credentials",
             $"{(await policies.AsOperator.CreateAsync(pod, Cancellation)).Error}"
         );
+    }
+
+    [Fact]
+    public async Task The_operator_token_can_check_an_image_in_a_namespace_with_restricted_Pod_Security()
+    {
+        await using var policies = new InstalledPolicies(plane);
+        await policies.InstallAsync(ForOperator);
+        await policies.RestrictAsync();
+        await UntilRejectedAsync(policies.AsOperator, Member(policies, Template(Unrestricted[0])));
+        var pod = ImageCheckPod.Build(new World().Bootstrapped(1).View(), featureLevel: 1);
+        (pod.Metadata.NamespaceProperty, pod.Metadata.OwnerReferences) = (policies.Namespace, null);
+
+        var created = await policies.AsOperator.CreateAsync(pod, Cancellation);
+
+        Assert.Null(created.Error);
+        Assert.Null(
+            await policies.AsOperator.DeleteAsync<V1Pod>(ObjectKey.Of(pod), created.Value!.Uid(), Cancellation)
+        );
+        pod.Metadata.Name = "other-image-check-1";
+        Assert.Contains("only as a dry run", $"{(await policies.AsOperator.CreateAsync(pod, Cancellation)).Error}");
     }
 
     [Fact]

@@ -189,6 +189,34 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Finalize_requests_the_available_level_after_a_confirmation_and_only_after_the_update()
+    {
+        await CreateClusterAsync();
+        var ready = Condition("Ready", "True", "");
+        await SetStatusAsync(
+            new
+            {
+                featureLevel = 1,
+
+                conditions = new[] { ready },
+            }
+        );
+        Assert.Equal(0, (await plugin.RunAsync("finalize orders")).ExitCode);
+        var updating = new[] { ready, Condition("UpdatePending", "True", "") };
+        await SetStatusAsync(new { availableFeatureLevel = 2, conditions = updating });
+        Assert.Equal(1, (await plugin.RunAsync("finalize orders --yes --wait=false")).ExitCode);
+        await SetStatusAsync(new { conditions = new[] { ready } });
+        Assert.Contains("Feature level: 1; level 2", (await plugin.RunAsync("status orders")).Output);
+        Assert.Contains("use --yes to confirm", (await plugin.RunAsync("finalize orders")).Error);
+        Assert.Null((await ReadAsync()).Spec.Update.FeatureLevel);
+
+        var timedOut = await plugin.RunAsync("finalize orders --yes --timeout 0s");
+
+        Assert.Contains("timed out", timedOut.Error, StringComparison.Ordinal);
+        Assert.Equal(2, (await ReadAsync()).Spec.Update.FeatureLevel);
+    }
+
+    [Fact]
     public async Task Restart_is_complete_only_when_the_status_confirms_it()
     {
         await CreateClusterAsync();

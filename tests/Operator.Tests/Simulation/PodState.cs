@@ -134,13 +134,13 @@ sealed record PodState(string Image)
 
     static JsonObject Running() => new() { ["running"] = new JsonObject() };
 
-    static JsonObject Terminated(int code, string? message) =>
+    public static JsonObject Terminated(int code, string? message) =>
         new()
         {
             ["terminated"] = new JsonObject { ["exitCode"] = code, ["message"] = message },
         };
 
-    static JsonObject Waiting(string reason, string message) =>
+    public static JsonObject Waiting(string reason, string message) =>
         new()
         {
             ["waiting"] = new JsonObject { ["reason"] = reason, ["message"] = message },

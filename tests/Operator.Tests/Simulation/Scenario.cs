@@ -2,6 +2,7 @@ using Operator.Api;
 using Operator.Core.Auth;
 using Operator.Core.Model;
 using Operator.Core.Replication;
+using Operator.Core.Upgrade;
 using Xunit;
 
 namespace Operator.Tests;
@@ -30,6 +31,23 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
         {
             ApplyAndSettle(simulation, 3);
             ApplyAndSettle(simulation, 3, "localhost/store:next");
+        }),
+        new("upgrade finalized automatically, and the previous image rejected", simulation =>
+        {
+            static StoreClusterSpec Finalizing(StoreClusterSpec spec) =>
+                spec with
+                {
+                    Update = spec.Update with { AutoFinalizeAfterSeconds = 30 },
+                };
+            ApplyAndSettle(simulation, 3, change: Finalizing);
+            ApplyAndSettle(simulation, 3, SimulatedUpgrades.NextImage, Finalizing);
+            simulation.Run(TimeSpan.FromMinutes(1));
+            Assert.Equal(2u, simulation.Store.Groups[0].FeatureLevel);
+            simulation.Apply(Cluster, Finalizing(Spec(3)));
+            simulation.Run(TimeSpan.FromSeconds(30));
+            Assert.Equal(UpgradeReasons.ImageIncompatible, simulation.ReasonOf(Cluster));
+            ApplyAndSettle(simulation, 3, SimulatedUpgrades.NextImage, Finalizing);
+            Assert.Equal(0, simulation.Store.IncompatibleStarts);
         }),
         new("bad image", simulation =>
         {

@@ -22,8 +22,10 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
     /// <summary>The first two octets of every pod IP.</summary>
     public string Network { get; init; } = "10.1";
 
-    /// <summary>The images that cannot be pulled.</summary>
+    /// <summary>The images that members cannot pull. They pass the image check, as if its node had a copy.</summary>
     public HashSet<string> MissingImages { get; } = new(StringComparer.Ordinal);
+
+    public SimulatedChecks Checks { get; } = new(table, store);
 
     /// <summary>
     /// The error that rejects every new pod, such as a quota error, or <c>null</c> if pods can be created.
@@ -101,7 +103,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         foreach (var pod in table.List(Pods))
         {
             if ((string?)pod["spec"]!["restartPolicy"] == "Never")
-                RunSourceCheck(pod);
+                Checks.Run(pod);
             else
                 Run(pod);
         }
@@ -297,31 +299,6 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         return new JsonObject { ["metadata"] = named, ["spec"] = spec.DeepClone() };
     }
 
-    /// <summary>Runs the pod that reads the backups before a restore.</summary>
-    void RunSourceCheck(JsonObject pod)
-    {
-        if (pod["metadata"]!["deletionTimestamp"] is not null)
-            table.Remove(Pods, ObjectTable.KeyOf(pod));
-        else if (pod["status"]?["containerStatuses"] is null)
-        {
-            // The pod has no data volume, so a real restore would fail.
-            if (!pod["spec"]!["containers"]![0]!["args"]!.AsArray().GetValues<string>().Contains("--dry-run"))
-                throw new InvalidOperationException("The pod that checks the backups lacks --dry-run.");
-            var error = store.Backups.Check(FlagsOf(pod["spec"]!["containers"]![0]!)["location"]);
-            var exit = new JsonObject { ["exitCode"] = error.Length == 0 ? 0 : 1, ["message"] = error };
-            var state = new JsonObject { ["terminated"] = exit };
-            var finished = (JsonObject)pod.DeepClone();
-            finished["status"] = new JsonObject
-            {
-                ["phase"] = error.Length == 0 ? "Succeeded" : "Failed",
-                ["containerStatuses"] = new JsonArray(
-                    new JsonObject { ["name"] = ContainerNames.Restore, ["state"] = state }
-                ),
-            };
-            table.Put(Pods, finished);
-        }
-    }
-
     void Run(JsonObject pod)
     {
         if (failedNodes.Contains(NodeOf(pod)))
@@ -428,6 +405,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         (sandbox.Process, sandbox.LastExit) = store.Start(
             AddressOf(++addresses),
             (string)claim["metadata"]!["uid"]!,
+            (string)containers[0]!["image"]!,
             parsedFlags,
             sandbox.Certificates,
             agent is null ? null : FlagsOf(agent),

@@ -7,6 +7,7 @@ using Operator.Controller.Members;
 using Operator.Core.Auth;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Upgrades;
 using Ports = Operator.Core.Model.Ports;
 
 namespace Operator.Tests;
@@ -108,8 +109,23 @@ sealed class SimulatedMembers(
                 method[SimulatedMoves.Service.Length..],
                 body
             ),
+            _ when method.StartsWith(SimulatedUpgrades.Service, StringComparison.Ordinal) => HandleUpgrades(
+                process,
+                method[SimulatedUpgrades.Service.Length..],
+                body
+            ),
             _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
+
+    UpgradeStatus HandleUpgrades(StoreProcess process, string method, byte[] body)
+    {
+        RequireLeader(process);
+        return method is "Status"
+            ? SimulatedUpgrades.Describe(process.Group)
+            : writes.Write(method, () =>
+                store.Upgrades.FinalizeUpgrade(process.Group, FinalizeRequest.Parser.ParseFrom(body))
+            );
+    }
 
     IMessage HandleMoves(StoreProcess process, string method, byte[] body)
     {

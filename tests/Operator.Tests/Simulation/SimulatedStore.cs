@@ -63,6 +63,9 @@ sealed class GroupMember
     public required string PeerUrl { get; set; }
     public string Name { get; set; } = "";
     public bool Learner { get; set; }
+
+    /// <summary>The highest feature level of the image that the member last started with.</summary>
+    public uint NewestLevel { get; set; }
     public StoreProcess? Process { get; set; }
     public bool Started => Name.Length > 0;
 }
@@ -75,6 +78,9 @@ sealed class StoreGroup(string token, ulong id, TimeProvider time)
     public List<GroupMember> Members { get; } = [];
     public SimulatedUsers Users { get; } = new(time);
     public ulong Committed { get; set; } = 5000;
+
+    /// <summary>The feature level, or 0 until the first member has started.</summary>
+    public uint FeatureLevel { get; set; }
 
     /// <summary>The revision bump that was applied when the cluster was restored from a backup.</summary>
     public ulong RevisionBump { get; init; }
@@ -140,8 +146,13 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
 
     public SimulatedEtcd Etcd { get; } = new();
 
+    public SimulatedUpgrades Upgrades { get; } = new();
+
     /// <summary>The safety violations found so far. The list must stay empty.</summary>
     public List<string> Violations { get; } = [];
+
+    /// <summary>The number of times that a member started with an image that cannot read its data.</summary>
+    public int IncompatibleStarts { get; private set; }
 
     public IEnumerable<StoreProcess> Processes => processes.Values;
 
@@ -162,6 +173,7 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
     public (StoreProcess? Process, SimulatedExit? Exit) Start(
         string ip,
         string claimUid,
+        string image,
         IReadOnlyDictionary<string, string> flags,
         MountedSecrets? certificates = null,
         IReadOnlyDictionary<string, string>? agent = null,
@@ -172,11 +184,19 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
         var name = flags["name"];
         if (disk.Group is null && InitializeDisk(disk, flags, restore) is { } rejection)
             return (null, rejection);
+        if (disk.Group!.FeatureLevel == 0)
+            disk.Group.FeatureLevel = restore is null ? SimulatedUpgrades.NewestLevelOf(image) : Upgrades.BackupLevel;
+        if (SimulatedUpgrades.Check(image, disk.Group.FeatureLevel) is { } incompatible)
+        {
+            IncompatibleStarts++;
+            return (null, incompatible);
+        }
         if (flags.ContainsKey("force-new-cluster"))
             ForceNewCluster(disk);
-        if (disk.Group!.Find(disk.MemberId) is not { } member)
+        if (disk.Group.Find(disk.MemberId) is not { } member)
             return (null, SimulatedExit.Removed);
         member.Name = name;
+        member.NewestLevel = SimulatedUpgrades.NewestLevelOf(image);
         if (flags.ContainsKey("shadow-of"))
             disk.Group.Shadow ??= new SimulatedShadow(Etcd);
         var process = new StoreProcess(ip, name, disk.Group, disk.MemberId, disk)

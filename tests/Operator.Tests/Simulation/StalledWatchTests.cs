@@ -121,7 +121,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     IEnumerable<string> PodDeletions =>
-        simulation.Writes.Writes.Where(write => write.StartsWith("DELETE pods/", StringComparison.Ordinal));
+        simulation.Writes.Writes.Where(write => write.StartsWith($"DELETE pods/{Orders}-", StringComparison.Ordinal));
 
     JsonObject? StatefulSet(string name) => simulation.Table.Get("statefulsets", Simulation.Key(name));
 

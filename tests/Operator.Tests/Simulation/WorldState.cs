@@ -28,6 +28,8 @@ static class WorldState
         "bootstrapTime",
         "observationTime",
         "startTime",
+        "upgradeTime",
+        "autoFinalizeTime",
         "podIP",
         "clusterID",
         "backupSetID",

@@ -72,7 +72,7 @@ public sealed class ProgressTests
     {
         using var simulation = Serving();
         var status = JsonNode.Parse(KubernetesJson.Serialize(simulation.Cluster(Orders).Status))!;
-        Assert.True(DescribeLines(status) <= 62, $"{DescribeLines(status)} lines: {status}");
+        Assert.True(DescribeLines(status) <= 63, $"{DescribeLines(status)} lines: {status}");
     }
 
     [Fact]

@@ -30,6 +30,7 @@ public enum Shard
     Fuzzing,
     KubernetesOperator,
     KubernetesRepair,
+    KubernetesUpgrades,
     KubernetesRecovery,
     KubernetesMemberRecovery,
     KubernetesGuides,

@@ -36,5 +36,7 @@
   rejected: 'gets its data from etcd'
 - spec: {shadow: {endpoints: ['https://a:2379']}, bootstrap: {existingBackups: Restore}}
   rejected: 'gets its data from etcd'
+- spec: {server: {extraArgs: ['--auto-finalize-after=1h']}}
+  rejected: 'use spec.update.autoFinalizeAfterSeconds instead'
 - spec: {server: {extraArgs: ['--shadow-of=https://a:2379']}}
   rejected: 'use spec.shadow instead'

@@ -1,0 +1,40 @@
+using Operator.Controller.Errors;
+using Operator.Core.Model;
+using Store.Protocol.Upgrades;
+
+namespace Operator.Controller.Members;
+
+/// <summary>Reads and raises a cluster's feature level through one member.</summary>
+sealed class UpgradeClient(MemberSession member)
+{
+    /// <summary>Long enough for the member to give up on an unreachable standby and report the cause.</summary>
+    static readonly TimeSpan FinalizeTimeout = TimeSpan.FromSeconds(25);
+
+    /// <summary>Returns a client, or <c>null</c> if no member is available.</summary>
+    public static UpgradeClient? Connect(
+        MemberClient members,
+        ClusterView view,
+        string? token,
+        CancellationToken cancellation
+    ) => members.TrustedVoterOf(view) is { } voter ? new(members.Session(voter, token, cancellation)) : null;
+
+    /// <summary>Returns <c>null</c> if the call fails, or if the first leader has not set the level yet.</summary>
+    public Task<UpgradeState?> StatusAsync() =>
+        member.TryAsync(async () => Read(await member.Upgrades.StatusAsync(new(), member.ShortTimeout)), _ => null);
+
+    public Task<ReconcileError?> FinalizeAsync(int featureLevel) =>
+        member.ChangeAsync(async () =>
+            await member.Upgrades.FinalizeAsync(
+                new() { FeatureLevel = (uint)featureLevel },
+                member.Options(FinalizeTimeout)
+            )
+        );
+
+    static UpgradeState? Read(UpgradeStatus status) =>
+        status.FeatureLevel == 0
+            ? null
+            : new(
+                checked((int)status.FeatureLevel),
+                checked((int)Math.Max(status.FeatureLevel, status.AvailableLevel))
+            );
+}
