@@ -28,7 +28,7 @@ namespace Operator.Api;
 [PrinterColumn("Members", "integer", ".status.readyReplicas", Description = "Number of ready members")]
 [PrinterColumn("Desired", "integer", ".spec.replicas", Description = "Desired number of members")]
 [PrinterColumn("Leader", "string", ".status.leader", Description = "Name of the current leader")]
-[PrinterColumn("Version", "string", ".status.version", Description = "Lowest version among the running members")]
+[PrinterColumn("Version", "string", ".status.version", Description = "Lowest StoreCluster version among the members")]
 [PrinterColumn(
     "Reason",
     "string",

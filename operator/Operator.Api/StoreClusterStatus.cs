@@ -77,7 +77,7 @@ public sealed record StoreClusterStatus
     )]
     public string? ClientSecretName { get; init; }
 
-    [Doc("The lowest version that any member reports.")]
+    [Doc("The lowest StoreCluster version among the members.")]
     public string? Version { get; init; }
 
     [Doc("The feature level, which selects the formats of the data. Only images that support it can run the cluster.")]

@@ -110,10 +110,7 @@ sealed class MemberBuilder(int number)
     }
 
     public MemberReport Report() =>
-        new((ulong)Number, ClusterId, (ulong)Leader, IsLearner, Version, Applied, Applied, Term: 2)
-        {
-            Revision = Revision,
-        };
+        new((ulong)Number, ClusterId, (ulong)Leader, IsLearner, Applied, Applied, Term: 2) { Revision = Revision };
 
     public V1StatefulSet Set(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {

@@ -225,6 +225,13 @@ sealed class World
                     Handshakes = handshakes,
                 }
             )
+            .With(
+                new MemberVersions(
+                    members
+                        .Values.Where(member => member.IsResponsive)
+                        .ToLookup(member => $"{name}-{member.Number}", member => member.Version, StringComparer.Ordinal)
+                )
+            )
             .With(new BackupObservation { Agents = agents })
             .With(new BootstrapObservation { SourceBackup = restoreBackup })
             .With(new RestoreObservation { Approved = approved, VolumeAcceptedAt = Now });

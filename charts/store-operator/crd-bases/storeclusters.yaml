@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: f8fa8dd9b5b85943
+    storecluster.io/schema-hash: e544952fdcc41018
 spec:
   group: storecluster.io
   names:
@@ -50,7 +50,7 @@ spec:
         - name: Version
           type: string
           jsonPath: ".status.version"
-          description: Lowest version among the running members
+          description: Lowest StoreCluster version among the members
         - name: Reason
           type: string
           jsonPath: ".status.conditions[0].reason"
@@ -5399,7 +5399,7 @@ spec:
                   description: The Secret that applications mount to connect, with tls.crt, tls.key and ca.crt. Absent if clients use plaintext or if the operator does not issue their certificates.
                 version:
                   type: string
-                  description: The lowest version that any member reports.
+                  description: The lowest StoreCluster version among the members.
                 featureLevel:
                   type: integer
                   format: int32

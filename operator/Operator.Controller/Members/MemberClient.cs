@@ -211,7 +211,6 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             status.Header.ClusterId.ToString("x"),
             status.Leader,
             status.IsLearner,
-            status.Version,
             Bounded(status.RaftIndex),
             Bounded(status.RaftAppliedIndex),
             Bounded(status.RaftTerm)

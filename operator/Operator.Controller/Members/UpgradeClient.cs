@@ -18,9 +18,20 @@ sealed class UpgradeClient(MemberSession member)
         CancellationToken cancellation
     ) => members.TrustedVoterOf(view) is { } voter ? new(members.Session(voter, token, cancellation)) : null;
 
-    /// <summary>Returns <c>null</c> if the call fails, or if the first leader has not set the level yet.</summary>
-    public Task<UpgradeState?> StatusAsync() =>
-        member.TryAsync(async () => Read(await member.Upgrades.StatusAsync(new(), member.ShortTimeout)), _ => null);
+    /// <summary>Adds the feature levels and the members' versions to a view, unless the call fails.</summary>
+    public async Task<ClusterView> AddToAsync(ClusterView view) =>
+        await member.TryAsync<UpgradeStatus?>(
+            async () => await member.Upgrades.StatusAsync(new(), member.ShortTimeout),
+            _ => null
+        )
+            is { } status
+            ? view.With(Read(status))
+                .With(
+                    new MemberVersions(
+                        status.Members.ToLookup(each => each.Name, each => each.Version, StringComparer.Ordinal)
+                    )
+                )
+            : view;
 
     public Task<ReconcileError?> FinalizeAsync(int featureLevel) =>
         member.ChangeAsync(async () =>

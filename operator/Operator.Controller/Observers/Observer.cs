@@ -132,9 +132,9 @@ sealed class Observer(
             );
         observed = await replication.AddToAsync(observed, cancellation);
         observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
-        var upgrades = UpgradeClient.Connect(members, observed, authentication.TokenOf(cluster), cancellation);
+        if (UpgradeClient.Connect(members, observed, authentication.TokenOf(cluster), cancellation) is { } upgrades)
+            observed = await upgrades.AddToAsync(observed);
         return observed
-            .With(upgrades is null ? null : await upgrades.StatusAsync())
             .With(await nodes.ObserveAsync(view, cancellation))
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
             .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });

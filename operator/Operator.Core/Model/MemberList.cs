@@ -45,14 +45,11 @@ public sealed record MemberReport(
     string ClusterId,
     ulong Leader,
     bool Learner,
-    string Version,
     ulong RaftIndex,
     ulong AppliedIndex,
     ulong Term
 )
 {
-    public string Version { get; init; } = BoundedText.Truncate(Version, maxLength: 64);
-
     /// <summary>The active alarms of the whole cluster.</summary>
     public IReadOnlyList<Alarm> Alarms { get; init; } = [];
 

@@ -21,7 +21,8 @@ public static class StatusReport
         var generation = view.Cluster.Metadata.Generation;
         var ready = ReadyCondition.Evaluate(diagnosis, plan);
         var progress = ClusterProgress.Condition(diagnosis, plan, ready, error);
-        var version = LowestVersion(view.Reports.Values.Select(report => report.Version));
+        var version = LowestVersion(diagnosis.Members.Select(member => VersionOf(view, member)).OfType<string>())
+            ?? view.Status.Version;
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null
                 ? null
@@ -121,10 +122,12 @@ public static class StatusReport
             ExternalAddress = view.Spec.Services.Members is null
                 ? null
                 : MemberService.CurrentAddress(view, member.Name) ?? member.Name.ExternalAddress(view.Cluster),
-            Version = member.Report?.Version == clusterVersion ? null : member.Report?.Version,
+            Version = VersionOf(view, member) is var own && own != clusterVersion ? own : null,
             Reason = member.Ready ? null : member.Health.Reason,
             Message = member.Ready ? null : member.Health.Message,
         };
+
+    static string? VersionOf(ClusterView view, MemberHealth member) => view.Observed<MemberVersions>()?.Of(member.Name);
 
     /// <summary>
     /// Returns the lowest version by numeric comparison, so 3.9.0 precedes 3.10.0. Unparsable versions sort first.

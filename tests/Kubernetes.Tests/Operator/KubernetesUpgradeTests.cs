@@ -46,6 +46,11 @@ public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLif
         await UntilAllRunAsync(previous, level: 1);
         await SetImageAsync(next);
         await UntilAllRunAsync(next, level: 1, available: 2);
+        await UntilAsync(
+            "the new version",
+            now => $"{now.GetProperty("version")}".EndsWith("-next", StringComparison.Ordinal),
+            Cluster
+        );
         await client.WaitForNextWriteAsync();
 
         var pods = await PodIdentitiesAsync();

@@ -25,7 +25,19 @@ sealed class SimulatedUpgrades
         level > NewestLevelOf(image) ? SimulatedExit.DataIncompatible : null;
 
     public static UpgradeStatus Describe(StoreGroup group) =>
-        new() { FeatureLevel = group.FeatureLevel, AvailableLevel = group.Members.Min(member => member.NewestLevel) };
+        new()
+        {
+            FeatureLevel = group.FeatureLevel,
+            AvailableLevel = group.Members.Min(member => member.NewestLevel),
+            Members =
+            {
+                group.Members.Select(member => new MemberVersion
+                {
+                    Name = member.Name,
+                    Version = member.Started ? $"0.{member.NewestLevel}.0" : "",
+                }),
+            },
+        };
 
     public UpgradeStatus FinalizeUpgrade(StoreGroup group, FinalizeRequest request)
     {

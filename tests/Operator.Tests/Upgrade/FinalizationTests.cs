@@ -18,7 +18,9 @@ public sealed class FinalizationTests
         world.SetImage(Next).Settle().Run(600);
         Assert.Equal((1, 2), (world.Status.FeatureLevel, world.Status.AvailableFeatureLevel));
         Assert.Null(world.Status.AutoFinalizeTime);
+        Assert.Equal("0.2.0", world.Status.Version);
         world.SetImage(Previous).Settle().AssertAllRun(Previous);
+        Assert.Equal("0.1.0", world.Status.Version);
         Assert.Equal((1, null), (world.Status.FeatureLevel, world.Status.AvailableFeatureLevel));
 
         var pods = world.SetImage(Next).Settle().Pods;
