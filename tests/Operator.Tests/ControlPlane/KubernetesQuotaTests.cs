@@ -21,7 +21,7 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
     [InlineData("plain")]
     [InlineData("backup")]
     [InlineData("restore")]
-    [InlineData("etcd")]
+    [InlineData("shadow")]
     public async Task Three_members_fit_a_quota_on_limits_and_a_LimitRange_of_512Mi(string sample)
     {
         var space = $"{plane.Namespace}-{sample}";
