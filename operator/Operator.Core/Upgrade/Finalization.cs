@@ -13,12 +13,7 @@ static class Finalization
     {
         var view = diagnosis.View;
         if (view.Spec.Update.FeatureLevel is { } requested && requested > view.FeatureLevel)
-            return FindUnmetPrecondition(diagnosis) is { } precondition
-                ? new Decision.Decline(
-                    UpgradeReasons.FinalizationPending,
-                    $"the finalization of feature level {requested} waits until {precondition}"
-                )
-                : new FinalizeUpgrade(requested);
+            return Request(diagnosis, requested);
         return
             view.Observed<UpgradeState>() is { } state
             && view.ObservedAt >= DueAt(view, ReadySince(diagnosis))
@@ -43,6 +38,23 @@ static class Finalization
         if (view.Status.UpgradedAt is { } since && AcceptedImage.Recorded(view) == view.Image)
             return since;
         return FindUnmetPrecondition(diagnosis) is null ? view.ObservedAt : null;
+    }
+
+    static Decision Request(Diagnosis diagnosis, int level)
+    {
+        if (FindUnmetPrecondition(diagnosis) is { } precondition)
+            return new Decision.Decline(
+                UpgradeReasons.FinalizationPending,
+                $"the finalization of feature level {level} waits until {precondition}"
+            );
+        var available = diagnosis.View.Observed<UpgradeState>()!.AvailableLevel;
+        return level > available
+            ? new Decision.Decline(
+                UpgradeReasons.FinalizationRejected,
+                $"spec.update.featureLevel is {level}, but the members support levels only up to {available}; lower"
+                    + " or remove it"
+            )
+            : new FinalizeUpgrade(level);
     }
 
     static string? FindUnmetPrecondition(Diagnosis diagnosis)

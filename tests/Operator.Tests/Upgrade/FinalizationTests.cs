@@ -94,6 +94,16 @@ public sealed class FinalizationTests
     }
 
     [Fact]
+    public void A_level_that_the_image_does_not_support_is_reported_without_a_request()
+    {
+        using var world = new UpgradeWorld();
+        world.Update(update => update with { FeatureLevel = 2 }).Run(60);
+
+        world.AssertStalled(UpgradeReasons.FinalizationRejected);
+        Assert.DoesNotContain("Finalize", world.Simulation.Writes.Writes);
+    }
+
+    [Fact]
     public void A_rejected_finalization_is_reported_and_retried_and_blocks_nothing_else()
     {
         using var world = new UpgradeWorld().SetImage(Next).Settle();

@@ -8,6 +8,7 @@ using Operator.Core.Model;
 using Operator.Core.Rollout;
 using Operator.Core.Storage;
 using Operator.Core.Tls;
+using Operator.Core.Upgrade;
 using Operator.Core.Workload;
 using Xunit;
 
@@ -448,8 +449,12 @@ sealed class SpecWalk : IWalk
             $"a new cluster with this spec becomes ready, but this one does not:"
                 + $" {simulation.Describe(Scenario.Cluster)}"
         );
-        Assert.All(cluster.Status!.Blocked ?? [], blocked =>
-            Assert.Equal(StorageReasons.StorageChangeUnsupported, blocked.Reason)
+        // The images of a walk support only the first feature level.
+        Assert.Equal(
+            spec is { Suspend: false, Update.FeatureLevel: > 1 } ? [UpgradeReasons.FinalizationRejected] : [],
+            (cluster.Status!.Blocked ?? [])
+                .Select(blocked => blocked.Reason)
+                .Except([StorageReasons.StorageChangeUnsupported])
         );
         Assert.Single(simulation.Safety.ActiveGroups);
         if (cluster.Status.Tls?.ClientRotation is { Phase: RotationStatus.WaitingForClients } rotation)

@@ -29,6 +29,7 @@ public sealed class SpecWalkTests
                     880756851,
                     761558601,
                     753580021,
+                    982644335,
                 ]
             ),
             steps: 8,
