@@ -88,6 +88,8 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.replication.ReplicationSource/Unfence", new Links.UnfenceRequest(), false),
         ("storecluster.replication.ReplicationSource/Revoke", new Links.RevokeRequest(), false),
         ("storecluster.replication.ReplicationSource/Epochs", new Links.EpochsRequest(), false),
+        ("storecluster.upgrade.UpgradeService/Status", new Protocol.Upgrades.UpgradeStatusRequest(), false),
+        ("storecluster.upgrade.UpgradeService/Finalize", new Protocol.Upgrades.FinalizeRequest(), false),
         ("etcdserverpb.KV/Range", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/RangeStream", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/Put", new PutRequest { Key = Text("a") }, false),
