@@ -49,13 +49,15 @@ sealed class Fixture : IDisposable
         Func<ReplicationStatus, bool> condition
     )
     {
-        using var root = await Wait.ForAsync(
-            () => UserClient.ConnectAsync(member, "root", certificates: null, default),
-            _ => true,
-            isTransient: error => error is Grpc.Core.RpcException
+        using var root = await WhenServingAsync(() =>
+            UserClient.ConnectAsync(member, "root", certificates: null, default)
         );
         return await new ReplicationService.ReplicationServiceClient(root.Invoker).UntilAsync(condition, default);
     }
+
+    /// <summary>Repeats a call until the member has started to serve.</summary>
+    public static Task<T> WhenServingAsync<T>(Func<Task<T>> call) =>
+        Wait.ForAsync(call, _ => true, isTransient: error => error is Grpc.Core.RpcException);
 
     public string DataDirectory(int site) => At($"site-{SiteSettings.NameOf(site)}");
 

@@ -122,7 +122,9 @@ public sealed class FixtureTests
         Shell.Run(Binaries.Store, ["snapshot", "export", exported, .. backups]).Succeeded();
         await SnapshotRestore.RunAsync(etcd, etcd[0], exported);
         etcd[0].Start();
-        using var root = await Retried(() => UserClient.ConnectAsync(etcd[0], "root", certificates: null, Token));
+        using var root = await Fixture.WhenServingAsync(() =>
+            UserClient.ConnectAsync(etcd[0], "root", certificates: null, Token)
+        );
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
         Assert.Equal(
             File.ReadLines(fixture.BackupContent).Count(line => line.StartsWith("key ", StringComparison.Ordinal)),
@@ -130,9 +132,6 @@ public sealed class FixtureTests
         );
     }
 
-    static Task<string> ContentAsync(MemberProcess member) => Retried(() => ClusterContent.ReadAsync(member));
-
-    /// <summary>Repeats a call until the member has started to serve.</summary>
-    static Task<T> Retried<T>(Func<Task<T>> call) =>
-        Wait.ForAsync(call, _ => true, isTransient: error => error is Grpc.Core.RpcException);
+    static Task<string> ContentAsync(MemberProcess member) =>
+        Fixture.WhenServingAsync(() => ClusterContent.ReadAsync(member));
 }
