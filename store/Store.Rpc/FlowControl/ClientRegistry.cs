@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Store.Net.Http2;
 using Store.Net.Listeners;
 
 namespace Store.Rpc.FlowControl;
@@ -72,7 +71,7 @@ public sealed class ClientRegistry(Scheduler scheduler, ClientMemory memory, Tim
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);
                 client.Activity.AwaitsLogin = RequiresLogin();
-                if (UsesHttp2(listen, connection))
+                if (LingeringClose.UsesHttp2(listen, connection))
                     connection.Transport = new BackpressureTransport(
                         connection.Transport,
                         client,
@@ -95,15 +94,6 @@ public sealed class ClientRegistry(Scheduler scheduler, ClientMemory memory, Tim
     Client OwnerOf(ConnectionContext connection) =>
         connection.Features.Get<ClientConnection>()?.CurrentClient
         ?? GetOrAdd(ClientConnection.AddressOf(connection), user: null);
-
-    /// <summary>
-    /// Returns whether a connection uses HTTP/2. On a plaintext port, the connection preface has already selected the
-    /// protocol.
-    /// </summary>
-    static bool UsesHttp2(ListenOptions listen, ConnectionContext connection) =>
-        connection.Features.Get<ISslStreamFeature>()?.SslStream is { } ssl
-            ? ssl.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
-            : listen.Protocols == HttpProtocols.Http2;
 
     /// <summary>
     /// Evicts idle clients if a scan is due. Scans run at most once per period, so that a burst of new clients does not

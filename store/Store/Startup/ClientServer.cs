@@ -209,13 +209,16 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                     _ => HttpProtocols.Http1AndHttp2,
                 };
                 KestrelCloseReasons.Use(listen);
-                clients?.UsePacing(listen);
-                OutputBatching.Use(listen, () =>
+                LingeringClose.Use(listen, TimeProvider.System, () =>
                 {
-                    if (protocol == ClientProtocol.Tls)
-                        tls!.Use(listen, endpoints is null ? null : endpoints.Find);
-                    else
-                        InitialRead.AdmitPlaintext(listen);
+                    clients?.UsePacing(listen);
+                    OutputBatching.Use(listen, () =>
+                    {
+                        if (protocol == ClientProtocol.Tls)
+                            tls!.Use(listen, endpoints is null ? null : endpoints.Find);
+                        else
+                            InitialRead.AdmitPlaintext(listen);
+                    });
                 });
                 clients?.Use(listen);
                 listen.Use(next =>
