@@ -47,26 +47,42 @@ function findControl(name, within) {
   return controls.find(one => textOf(one) === name) ?? controls.find(one => textOf(one).startsWith(`${name} `));
 }
 
+/**
+ * Clicks a control if the mouse could reach it. Runs in the browser, and in one step: a click at coordinates misses if
+ * a response moves the control in the meantime.
+ */
+function clickIfReachable(control) {
+  control.scrollIntoView({ block: 'center' });
+  const [box] = control.getClientRects();
+  if (control.disabled || !box) return false;
+  if (!control.contains(document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2))) return false;
+  control.focus();
+  control.click();
+  return true;
+}
+
 function actionsOf(page) {
   const text = () => page.evaluate(() => document.body.innerText);
-  const click = async (name, within = '') => {
-    const control = await page.waitForFunction(findControl, { polling: 100 }, name, within);
-    // Near the bottom of the window, the control can be covered by the sticky confirmation bar.
-    await control.evaluate(element => element.scrollIntoView({ block: 'nearest' }));
-    await control.click();
+  const clickFound = async find => {
+    const deadline = Date.now() + page.getDefaultTimeout();
+    while (!(await (await find()).evaluate(clickIfReachable))) assert.ok(Date.now() < deadline, 'the control is hidden');
   };
+  const click = (name, within = '') =>
+    clickFound(() => page.waitForFunction(findControl, { polling: 100 }, name, within));
+  const press = selector => clickFound(() => page.waitForSelector(selector));
   const field = name => page.locator(`[aria-label="${name}"]`);
   return {
     page,
     text,
     click,
+    press,
     field,
     audit: name => audit(page, name),
     shows: wanted => page.waitForFunction(part => document.body.innerText.includes(part), { polling: 100 }, wanted),
     hides: unwanted =>
       page.waitForFunction(part => !document.body.innerText.includes(part), { polling: 100 }, unwanted),
     gone: selector => page.waitForSelector(selector, { hidden: true }),
-    toggle: label => page.locator(`label::-p-text(${label})`).click(),
+    toggle: label => press(`label::-p-text(${label})`),
     async enter(name, value) {
       await field(name).fill(String(value));
       await page.keyboard.press('Enter');
@@ -105,11 +121,22 @@ function launch() {
   });
 }
 
+/** Wraps the actions so that `step.site` is the story's line that called the latest one. */
+function traced(actions, step) {
+  const trace = (name, action) => (...values) => {
+    step.site = `${name}(${values.join(', ')}) ${new Error().stack.split('\n')[2].trim()}`;
+    return action(...values);
+  };
+  const wrap = ([name, action]) => [name, typeof action === 'function' ? trace(name, action) : action];
+  return Object.fromEntries(Object.entries(actions).map(wrap));
+}
+
 async function run(story) {
   const browser = await launch();
   const [page] = await browser.pages();
   const errors = [];
   const failedRequests = [];
+  const step = {};
   page.on('requestfailed', request => failedRequests.push(`${request.url()}: ${request.failure().errorText}`));
   page.on('pageerror', error => errors.push(String(error)));
   page.on('console', message => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
@@ -117,9 +144,11 @@ async function run(story) {
   page.setDefaultTimeout(Number(process.env.BROWSER_TIMEOUT_MS ?? 120000));
   await page.setViewport(DESKTOP);
   try {
-    await story(actionsOf(page));
+    await story(traced(actionsOf(page), step));
     assert.deepEqual(errors, []);
   } catch (error) {
+    // The stack of a timeout does not reach the story.
+    console.error(`The last step was ${step.site}`);
     console.error(error, errors, failedRequests, await page.evaluate(() => document.body.innerText));
     await page.screenshot({ path: path.join(screenshots, 'failed.png') });
     process.exitCode = 1;

@@ -10,9 +10,9 @@ const { run, store } = require('./browser.js');
 const link = process.argv[4];
 const TITLE = 'Namespace market deleted';
 
-run(async ({ page, audit, click, go, gone, shows, text, toggle }) => {
+run(async ({ page, audit, click, go, gone, press, shows, text, toggle }) => {
   const restore = (title = TITLE) =>
-    page.locator(`::-p-xpath(//*[@class="summary"][.//strong="${title}"]//button[.="Restore"])`).click();
+    press(`::-p-xpath(//*[@class="summary"][.//strong="${title}"]//button[.="Restore"])`);
 
   // On a member, which has no Kubernetes credentials, the console shows the command.
   await page.goto(`${store}/console/`);

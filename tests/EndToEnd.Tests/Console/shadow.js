@@ -4,14 +4,14 @@
 const assert = require('node:assert');
 const { run } = require('./browser.js');
 
-run(async ({ page, audit, click, shows, text }) => {
+run(async ({ page, audit, click, press, shows, text }) => {
   await page.goto(process.argv[4]);
   await shows('Read-only shadow of etcd, verified');
   await shows('Healthy');
   await audit('shadow-overview');
 
   const deletion = '//*[@class="summary"][.//strong="Namespace shop deleted"]';
-  await page.locator(`::-p-xpath(${deletion}//button[.="Restore"])`).click();
+  await press(`::-p-xpath(${deletion}//button[.="Restore"])`);
   await page.waitForSelector('dialog .actions .main');
   await click('Restore', '.actions');
   await page.waitForSelector('dialog .notice.ok');

@@ -5,7 +5,7 @@ const assert = require('node:assert');
 const http = require('node:http');
 const { base64, post, run, store } = require('./browser.js');
 
-run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, text, toggle }) => {
+run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, press, shows, text, toggle }) => {
   const since = revision => enter('Revision, age or time', revision);
   const lists = key => page.waitForSelector(`:is(.summary, td) ::-p-text(${key})`);
 
@@ -131,7 +131,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, shows, te
   await gone('dialog');
   await go('changes//config/?view=revisions');
   await shows('/config/a');
-  await (await page.$$('.revision > .bar button'))[2].click();
+  await press('::-p-xpath((//*[@class="revision"]/*[@class="bar"]//button)[3])');
   await shows('2 keys were deleted again by revision');
   await click('Undo that revision');
   await shows('restore 2');
