@@ -74,29 +74,17 @@ sealed class Backups(MemberProcess member, CancellationToken stop)
     /// </summary>
     public async Task<string> RunAgentAsync(double gigabytes)
     {
-        var directory = Path.Combine(member.DirectoryPath, "agent");
         if (new DriveInfo(member.DirectoryPath).AvailableFreeSpace < gigabytes * 1e9 * AgentSpaceFactor)
             return $"skipped: needs {gigabytes * AgentSpaceFactor:N0} GB of free disk space";
-        var port = Ports.Allocate();
-        string[] flags =
-        [
-            "agent",
-            $"--endpoints={member.ClientUrl}",
-            $"--location={Directory.CreateDirectory($"{directory}/backups").FullName}",
-            $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
-            $"--listen-metrics-urls=http://127.0.0.1:{port}",
-            "--full-rate-limit=0",
-            "--verification-interval=0s",
-        ];
+        var agent = new BackupAgent(member, null, "--full-rate-limit=0", "--verification-interval=0s");
         try
         {
-            await using var agent = new MemberProcess(Product.Store, "agent", directory, port, 0, flags);
-            agent.Start();
-            return await WaitForFullBackupAsync(agent, $"{directory}/scratch");
+            await using (agent)
+                return await WaitForFullBackupAsync(agent.Process, agent.ScratchDirectory);
         }
         finally
         {
-            Directory.Delete(directory, recursive: true);
+            Directory.Delete(agent.Process.DirectoryPath, recursive: true);
         }
     }
 

@@ -12,7 +12,12 @@ sealed class BackupAgents : IAsyncDisposable
     public BackupAgents(LoopbackCluster cluster)
     {
         Location = Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "backups")).FullName;
-        agents = [.. cluster.Members.Where(member => member.IsRunning).Select(member => Start(cluster, member))];
+        agents =
+        [
+            .. from member in cluster.Members
+            where member.IsRunning
+            select new BackupAgent(member, Location, cluster.Certificates?.EtcdctlFlags ?? []).Process,
+        ];
     }
 
     public string Location { get; }
@@ -36,23 +41,6 @@ sealed class BackupAgents : IAsyncDisposable
     {
         foreach (var agent in agents)
             await agent.DisposeAsync();
-    }
-
-    MemberProcess Start(LoopbackCluster cluster, MemberProcess member)
-    {
-        var (directory, port) = (Path.Combine(cluster.DirectoryPath, $"agent-{member.Name}"), Ports.Allocate());
-        string[] flags =
-        [
-            "agent",
-            $"--endpoints={member.ClientUrl}",
-            $"--location={Location}",
-            $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
-            $"--listen-metrics-urls=http://127.0.0.1:{port}",
-            .. cluster.Certificates?.EtcdctlFlags ?? [],
-        ];
-        var agent = new MemberProcess(Product.Store, "agent", directory, port, 0, flags) { Program = member.Program };
-        agent.Start();
-        return agent;
     }
 
     async Task WaitForAsync(string statusField, CancellationToken stop)

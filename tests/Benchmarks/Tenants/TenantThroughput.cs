@@ -56,18 +56,8 @@ sealed class TenantThroughput(Options options, Action<string, Goal, double> repo
             .Index()
             .MinBy(each => (each.Item.Leader == each.Item.Header.MemberId, each.Item.Header.MemberId))
             .Index;
-        var directory = Path.Combine(cluster.Members[active].DirectoryPath, "agent");
-        var port = Ports.Allocate();
-        string[] flags =
-        [
-            "agent",
-            .. (await cluster.ConnectAsync("root", active)).Flags,
-            $"--location={Directory.CreateDirectory($"{directory}/backups").FullName}",
-            $"--scratch-dir={Directory.CreateDirectory($"{directory}/scratch").FullName}",
-            $"--listen-metrics-urls=http://127.0.0.1:{port}",
-        ];
-        var agent = new MemberProcess(Product.Store, "agent", directory, port, 0, flags);
-        agent.Start();
+        var root = await cluster.ConnectAsync("root", active);
+        var agent = new BackupAgent(cluster.Members[active], null, root.Flags).Process;
         await agent.WaitForLogAsync("full backup completed", within: TimeSpan.FromMinutes(5));
         agent.Pause();
         return agent;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -21,7 +20,10 @@ public sealed class ConsoleTests
                 cancellationToken: Token
             );
         await EnableAuthAsync(new(member.Channel));
-        using var agent = new BackupAgent(member.ClientUrl);
+        var password = Path.Combine(member.DirectoryPath, "password");
+        await File.WriteAllTextAsync(password, "secret", Token);
+        string[] flags = ["--user=root", $"--password-file={password}", "--verification-interval=1s"];
+        await using var agent = new BackupAgent(member, null, flags);
         await BrowserStory.RunAsync("visit.js", member.ClientUrl);
     }
 
@@ -77,40 +79,6 @@ public sealed class ConsoleTests
         }
         finally
         {
-            directory.Delete(recursive: true);
-        }
-    }
-
-    /// <summary>Runs a backup agent for the member for the duration of the test.</summary>
-    sealed class BackupAgent : IDisposable
-    {
-        readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("console-test-");
-        readonly Process process;
-
-        public BackupAgent(string endpoint)
-        {
-            var password = Path.Combine(directory.FullName, "password");
-            File.WriteAllText(password, "secret");
-            string[] arguments =
-            [
-                "agent",
-                $"--endpoints={endpoint}",
-                "--user=root",
-                $"--password-file={password}",
-                $"--location={directory.CreateSubdirectory("backups").FullName}",
-                $"--scratch-dir={Path.Combine(directory.FullName, "scratch")}",
-                $"--listen-metrics-urls=http://127.0.0.1:{Ports.Allocate()}",
-                "--verification-interval=1s",
-            ];
-            process = Shell.Start(new(Binaries.Store, arguments) { RedirectStandardError = true });
-            process.BeginErrorReadLine();
-        }
-
-        public void Dispose()
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
             directory.Delete(recursive: true);
         }
     }

@@ -1,0 +1,41 @@
+namespace Testing;
+
+/// <summary>Runs <c>store agent</c> for one member, with that member's executable.</summary>
+public sealed class BackupAgent : IAsyncDisposable
+{
+    /// <param name="location">The directory for the backups, or <c>null</c> for one next to the member's data.</param>
+    /// <param name="flags">Additional flags. Like any later flag, they can override the endpoint.</param>
+    public BackupAgent(MemberProcess member, string? location, params IEnumerable<string> flags)
+    {
+        var directory = Path.Combine(member.DirectoryPath, "agent");
+        Location = Directory.CreateDirectory(location ?? $"{directory}/backups").FullName;
+        ScratchDirectory = Directory.CreateDirectory($"{directory}/scratch").FullName;
+        var port = Ports.Allocate();
+        string[] arguments =
+        [
+            "agent",
+            $"--endpoints={member.ClientUrl}",
+            $"--location={Location}",
+            $"--scratch-dir={ScratchDirectory}",
+            $"--listen-metrics-urls=http://127.0.0.1:{port}",
+            .. flags,
+        ];
+        Process = new(Product.Store, "agent", directory, port, peerPort: 0, arguments) { Program = member.Program };
+        Process.Start();
+    }
+
+    /// <summary>The agent's process. Its client URL serves the status and the metrics.</summary>
+    public MemberProcess Process { get; }
+
+    public string Location { get; }
+
+    public string ScratchDirectory { get; }
+
+    /// <summary>Waits until a backup has been taken at a revision. The name of its manifest starts with it.</summary>
+    public Task WaitForAsync(long revision) =>
+        Wait.UntilAsync(() =>
+            Directory.EnumerateFiles(Location, $"{revision:D19}-*.json", SearchOption.AllDirectories).Any()
+        );
+
+    public ValueTask DisposeAsync() => Process.DisposeAsync();
+}
