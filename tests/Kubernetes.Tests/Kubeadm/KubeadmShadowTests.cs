@@ -79,7 +79,13 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
     static async Task InstallAsync(KubeadmHost host)
     {
         var (image, programs) = (await EtcdImage.CurrentAsync(), Path.GetDirectoryName(Binaries.Store));
-        await host.RunAsync($"cp {programs}/{{store,librocksdb.so}} {image.Archive} .\n{Block("images import")}");
+        await host.RunAsync(
+            $"""
+            tar -czf store-0.1.0-linux-amd64.tar.gz -C {programs} store librocksdb.so
+            cp {image.Archive} etcd-0.1.0-image-amd64.tar
+            {Block("images import")}
+            """
+        );
     }
 
     static async Task RejectBadInputAsync(KubeadmHost host)
