@@ -14,6 +14,16 @@ static async Task<int> RunAsync(string[] args)
 {
     FileModes.RestrictToOwner();
 
+    // .NET cannot use certificates without a home directory, which a dynamic user of systemd may lack.
+    if (Environment.GetEnvironmentVariable("HOME") is null or "")
+        Environment.SetEnvironmentVariable(
+            "HOME",
+            Environment.GetFolderPath(
+                Environment.SpecialFolder.UserProfile,
+                Environment.SpecialFolderOption.DoNotVerify
+            )
+        );
+
     // If TERM is set, .NET switches the terminal's cursor key mode at startup and does not restore it.
     Environment.SetEnvironmentVariable("TERM", null);
 

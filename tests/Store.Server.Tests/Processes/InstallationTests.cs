@@ -51,6 +51,43 @@ public sealed class InstallationTests : IDisposable
         Assert.Equal(0, (await RunMemberAsync("mount -t tmpfs none /proc")).ExitCode);
     }
 
+    [Fact]
+    public async Task A_member_and_its_clients_use_TLS_as_a_user_without_a_home_directory()
+    {
+        RequireRoot();
+        string[] asUnknownUser = ["-u", "HOME", "unshare", "--map-user=61999", Binaries.Store];
+        using var certificates = new ClusterCertificates();
+        var (client, peer) = (Ports.Allocate(), Ports.Allocate());
+        string[] flags =
+        [
+            $"--data-dir={directory}/data",
+            $"--listen-client-urls=https://127.0.0.1:{client}",
+            $"--advertise-client-urls=https://127.0.0.1:{client}",
+            $"--listen-peer-urls=https://127.0.0.1:{peer}",
+            .. certificates.MemberFlags,
+        ];
+        await using var member = new MemberProcess(
+            Product.Store,
+            "one",
+            directory,
+            client,
+            peer,
+            asUnknownUser,
+            certificates
+        )
+        {
+            Program = "env",
+        };
+        member.Start(flags);
+        await member.WaitForLogAsync("ready to serve client requests");
+        Shell
+            .Run(
+                "env",
+                [.. asUnknownUser, "upgrade", "check", $"--endpoints={member.ClientUrl}", .. certificates.EtcdctlFlags]
+            )
+            .Succeeded();
+    }
+
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
     static void RequireNative() =>
