@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -28,7 +29,7 @@ public sealed class MemberClient : IDisposable
         if (options.CAFile is { } file)
             _ = CertificateFiles.ReadCACertificates(file);
         channel = OpenChannel(options.Endpoint);
-        http = new HttpClient(CreateHandler());
+        http = new HttpClient(CreateHandler(options.Endpoint));
     }
 
     public MemberOptions Options { get; }
@@ -119,7 +120,7 @@ public sealed class MemberClient : IDisposable
     /// <exception cref="HttpRequestException">The member cannot be reached.</exception>
     public async Task<HttpResponseMessage> GetAsync(string path, string? authToken, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Options.Endpoint, path));
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(HttpUrlOf(Options.Endpoint), path));
         if (authToken is not null)
             request.Headers.TryAddWithoutValidation("Authorization", authToken);
         return await http.SendAsync(request, cancellationToken);
@@ -139,10 +140,10 @@ public sealed class MemberClient : IDisposable
     /// <summary>Opens a channel to another member with this client's settings. The caller must dispose it.</summary>
     public GrpcChannel OpenChannel(Uri endpoint) =>
         GrpcChannel.ForAddress(
-            endpoint,
+            HttpUrlOf(endpoint),
             new GrpcChannelOptions
             {
-                HttpHandler = CreateHandler(),
+                HttpHandler = CreateHandler(endpoint),
                 DisposeHttpClient = true,
                 // The default backoff grows to two minutes, for which two primaries would outlast a partition.
                 InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
@@ -193,7 +194,7 @@ public sealed class MemberClient : IDisposable
         return response.Token;
     }
 
-    SocketsHttpHandler CreateHandler()
+    SocketsHttpHandler CreateHandler(Uri endpoint)
     {
         var trust = new ServerTrust(Options.CAFile, caAdvice: "specify its CA with --cacert");
         var handler = new SocketsHttpHandler
@@ -209,7 +210,26 @@ public sealed class MemberClient : IDisposable
         if (Options is { CertFile: { } cert, KeyFile: { } key })
             handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
                 CertificateFiles.ReadCertificate(cert, key);
+        if (MemberOptions.IsUnixSocket(endpoint))
+            handler.ConnectCallback = (_, cancellationToken) => ConnectAsync(endpoint.LocalPath, cancellationToken);
         return handler;
+    }
+
+    static Uri HttpUrlOf(Uri endpoint) => MemberOptions.IsUnixSocket(endpoint) ? new("http://localhost") : endpoint;
+
+    static async ValueTask<Stream> ConnectAsync(string socketPath, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     static TimeSpan KeepAlive(TimeSpan time)

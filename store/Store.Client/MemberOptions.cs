@@ -1,11 +1,13 @@
 namespace Store.Client;
 
 /// <summary>The settings for connecting to a member.</summary>
-/// <param name="Endpoint">The member's client URL.</param>
+/// <param name="Endpoint">The member's client URL, which may name a Unix socket: unix:///PATH.</param>
 public sealed record MemberOptions(Uri Endpoint)
 {
     public static readonly TimeSpan DefaultDialTimeout = TimeSpan.FromSeconds(3);
     public static readonly TimeSpan DefaultKeepAlive = TimeSpan.FromSeconds(10);
+
+    public static bool IsUnixSocket(Uri endpoint) => endpoint is { Scheme: "unix", Host: "" };
 
     /// <summary>The CA bundle, or <c>null</c> to use the system trust store.</summary>
     public string? CAFile { get; init; }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Grpc.Core;
+using Store.Client;
 using Store.Protocol;
 
 namespace Store.Cli.Connections;
@@ -59,7 +60,7 @@ static class ConnectionErrors
         if (socket is { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) })
             return Unreachable(endpoints, socket.Message);
         var member = ConnectionOptions.Read(parsed, endpoints[^1]);
-        var scheme = await ProbeSchemeAsync(member.Endpoint);
+        var scheme = MemberOptions.IsUnixSocket(member.Endpoint) ? null : await ProbeSchemeAsync(member.Endpoint);
         if (scheme is not null && scheme != member.Endpoint.Scheme)
             return Unreachable(endpoints, $"the port serves {scheme}, not {member.Endpoint.Scheme}");
         if (causes.OfType<AuthenticationException>().FirstOrDefault() is { } failure)

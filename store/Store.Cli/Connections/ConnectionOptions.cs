@@ -97,10 +97,12 @@ public static class ConnectionOptions
         var url = endpoint.Contains("://", StringComparison.Ordinal)
             ? endpoint
             : $"{(usesTls ? "https" : "http")}://{endpoint}";
-        return Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is ("http" or "https")
+        return
+            Uri.TryCreate(url, UriKind.Absolute, out var uri)
+            && (uri.Scheme is "http" or "https" || MemberOptions.IsUnixSocket(uri))
             ? uri
             : throw new ConfigurationException(
-                $"invalid endpoint '{endpoint}' in --endpoints; use https://host:2379 or host:2379"
+                $"invalid endpoint '{endpoint}' in --endpoints; use https://host:2379, host:2379 or unix:///path"
             );
     }
 }

@@ -20,7 +20,10 @@ public sealed class ListeningTests : IDisposable
         string[] flags = [$"--listen-client-urls=unix://{file}", $"--advertise-client-urls=unix://{file}"];
         await (await MemberProcess.StartSingleAsync(flags)).DisposeAsync();
         Assert.True(File.Exists(file));
+        Assert.Contains("Connection refused", RunClient().Error, StringComparison.Ordinal);
         await using var store = await MemberProcess.StartSingleAsync(flags);
+        RunClient().Succeeded();
+        ShellResult RunClient() => Shell.Run(Binaries.Store, "upgrade", "check", $"--endpoints=unix://{file}");
         using var http = new HttpClient(
             new SocketsHttpHandler
             {
