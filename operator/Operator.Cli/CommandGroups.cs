@@ -58,8 +58,14 @@ static class CommandGroups
                 Define(
                     "etcdctl",
                     "Run etcdctl with the cluster's credentials",
-                    EtcdctlCommand.RunAsync,
-                    [Name, Member, EtcdctlCommand.Arguments]
+                    ClientCommands.EtcdctlAsync,
+                    [Name, Member, ClientCommands.Arguments]
+                ),
+                Define(
+                    "store",
+                    "Run a store command, such as history or restore, with the cluster's credentials",
+                    ClientCommands.StoreAsync,
+                    [Name, Member, ClientCommands.Arguments]
                 ),
                 Define("console", "Open the store's web console in a browser", ConsoleCommand.RunAsync, [Name, Member]),
             ]

@@ -78,6 +78,7 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
     Task<string> InstallAsync() =>
         shell.RunAsync(
             Shadow.Find("helm install"),
+            ("registry.example.com/store:0.1.0", "localhost/store:dev"),
             ("https://etcd.example:2379", etcd.Url),
             ("bucket: backups", $"bucket: {bucket.Bucket}"),
             ("https://minio.example:9000", bucket.Endpoint),
@@ -95,6 +96,16 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
         var console = Shadow.Find("kubectl storecluster console");
         var bounds = await shell.RunAsync($"set -m; touch link; {console} > link &\n{UseConsole}");
         Assert.Contains("revision", bounds, StringComparison.OrdinalIgnoreCase);
+        // This etcd does not belong to Kubernetes, so the guide's restore is replaced by another command.
+        var history = await shell.RunAsync(Shadow.Find("-- restore"), ("restore --namespace shop", "history second"));
+        Assert.Contains("second", history, StringComparison.Ordinal);
+        await shell.RunAsync(
+            $"{Shadow.Find("snapshot export")}\ntest -s etcd.db",
+            ("=ID", "=test"),
+            ("=SECRET", "=testsecret"),
+            ("s3://backups", $"s3://{bucket.Bucket}"),
+            ("https://minio.example:9000", bucket.Endpoint)
+        );
     }
 
     async Task RenewCertificatesAsync()

@@ -1,6 +1,6 @@
 namespace Kubernetes.Tests;
 
-/// <summary>An administrator's shell, with a working directory, the kubectl plugin and etcdctl.</summary>
+/// <summary>An administrator's shell, with a working directory, the kubectl plugin, etcdctl and the store.</summary>
 sealed class Workstation : IDisposable
 {
     /// <summary>The plugin prompts only on a terminal, so the shell confirms with a flag.</summary>
@@ -25,7 +25,12 @@ sealed class Workstation : IDisposable
         foreach (var (name, @namespace) in contexts)
             Config(["set-context", name, $"--namespace={@namespace}", .. identity.Split(' ')]);
         Config("use-context", contexts[0].Name);
-        string[] programs = [Repository.Built("operator/Operator.Cli", "kubectl-storecluster"), Binaries.Etcdctl];
+        string[] programs =
+        [
+            Repository.Built("operator/Operator.Cli", "kubectl-storecluster"),
+            Binaries.Etcdctl,
+            Binaries.Store,
+        ];
         var path = programs.Select(Path.GetDirectoryName).Append(Environment.GetEnvironmentVariable("PATH"));
         variables = new(StringComparer.Ordinal) { ["KUBECONFIG"] = kubeconfig, ["PATH"] = string.Join(':', path) };
     }

@@ -35,7 +35,8 @@ const Instructions = ({ scope, proxy, onClose }) => html`
   ${proxy?.kubernetes_problem && html`<${Notice} level="warning">${proxy.kubernetes_problem}<//>`}
   <p>
     Kubernetes objects are restored through the API server. Run this command as root on a kubeadm control plane node.
-    Elsewhere, add <code>--endpoints</code> and your credentials. It shows its plan and prompts for confirmation.
+    With the operator, replace <code>store</code> with <code>kubectl storecluster store NAME --</code>. Elsewhere, add
+    <code>--endpoints</code> and your credentials. The command shows its plan and prompts for confirmation.
   </p>
   <${Command} text=${commandOf(scope)} />
   <p class="faint">To review and apply restores on this page instead, open it with <code>store console</code>.</p>

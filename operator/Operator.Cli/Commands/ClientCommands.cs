@@ -8,27 +8,34 @@ using Operator.Cli.Tunnel;
 namespace Operator.Cli.Commands;
 
 /// <summary>
-/// Runs etcdctl against a member. etcdctl connects to a Unix socket in a directory that only the user can access, and
-/// the plugin relays the connection to the member. Credentials are never written to disk or passed on a command line.
+/// Runs etcdctl or the store's own client against a member. The program connects to a Unix socket in a directory that
+/// only the user can access, and the plugin relays the connection to the member. Credentials are never written to disk
+/// or passed on a command line.
 /// </summary>
-static class EtcdctlCommand
+static class ClientCommands
 {
     public static readonly Argument<string[]> Arguments = new("ARGS")
     {
-        Description = "Arguments to pass to etcdctl. Specify them after '--'",
+        Description = "Arguments to pass to the program. Specify them after '--'",
     };
 
     /// <summary>
-    /// The <c>ETCDCTL_</c> environment variables that are not passed to etcdctl, because the user may have set them for
-    /// another cluster.
+    /// The <c>ETCDCTL_</c> environment variables that are not passed on, because the user may have set them for another
+    /// cluster.
     /// </summary>
     static readonly string[] RemovedVariables = ["CACERT", "CERT", "KEY", "USER", "PASSWORD", "DISCOVERY_SRV", "API"];
 
-    public static async Task RunAsync(Invocation run)
+    public static Task EtcdctlAsync(Invocation run) =>
+        RunAsync(run, "etcdctl", "install it from https://etcd.io/docs/latest/install/");
+
+    public static Task StoreAsync(Invocation run) =>
+        RunAsync(run, "store", "install it from the release's archive store-VERSION-linux-ARCH.tar.gz");
+
+    static async Task RunAsync(Invocation run, string program, string installHint)
     {
         var cluster = await run.GetClusterAsync();
         using var tunnel = await run.OpenTunnelAsync(cluster);
-        var start = await PrepareAsync(run, cluster);
+        var start = await PrepareAsync(run, cluster, program);
         var directory = Directory.CreateTempSubdirectory("storecluster-");
         try
         {
@@ -40,12 +47,12 @@ static class EtcdctlCommand
             // Connect once in advance so that the startup time of the port-forward does not count against etcdctl's
             // two-second dial timeout.
             await (await tunnel.ConnectAsync(SslApplicationProtocol.Http2, run.Cancellation)).DisposeAsync();
-            using var etcdctl = new ChildProcess(start, "install it from https://etcd.io/docs/latest/install/");
+            using var client = new ChildProcess(start, installHint);
             await await Task.WhenAny(
-                etcdctl.Process.WaitForExitAsync(run.Cancellation),
+                client.Process.WaitForExitAsync(run.Cancellation),
                 AcceptAsync(listener, tunnel, run.Cancellation)
             );
-            run.ExitCode = etcdctl.Process.ExitCode;
+            run.ExitCode = client.Process.ExitCode;
         }
         finally
         {
@@ -53,16 +60,16 @@ static class EtcdctlCommand
         }
     }
 
-    static async Task<ProcessStartInfo> PrepareAsync(Invocation run, StoreCluster cluster)
+    static async Task<ProcessStartInfo> PrepareAsync(Invocation run, StoreCluster cluster, string program)
     {
         var arguments = run.Parsed.GetValue(Arguments) ?? [];
-        // .NET replaces the bytes of an argument that are not UTF-8, so etcdctl would use another key.
+        // .NET replaces the bytes of an argument that are not UTF-8, so the program would use another key.
         if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
             throw new PluginException(
                 "an argument is not valid UTF-8; pass binary keys to 'etcdctl txn' on its standard input, or use a"
                     + " tenant's own credentials instead of its prefix"
             );
-        var start = new ProcessStartInfo("etcdctl", arguments);
+        var start = new ProcessStartInfo(program, arguments);
         foreach (var setting in RemovedVariables)
             start.Environment.Remove($"ETCDCTL_{setting}");
         if (cluster.Spec.Auth?.RootSecret is { } root && !arguments.Any(argument => argument.Split('=')[0] == "--user"))
