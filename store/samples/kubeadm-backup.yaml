@@ -40,7 +40,8 @@ spec:
         capabilities:
           drop: [ALL]
       volumeMounts:
-        - { name: backups, mountPath: /mnt/etcd-backups }
+        # With propagation, the agent also writes to storage that is mounted after it has started.
+        - { name: backups, mountPath: /mnt/etcd-backups, mountPropagation: HostToContainer }
         - { name: scratch, mountPath: /scratch }
         - { name: secrets, mountPath: /etc/store-backup, readOnly: true }
         # Mount the directory instead of single files, so that renewed certificates are visible.

@@ -52,7 +52,7 @@ sealed partial class BackupGuide(KubeadmHost[] hosts)
     /// <summary>Restarts the control plane on the data that was restored to /var/lib/etcd/ID.</summary>
     public async Task SwapDataAsync(string id = "restore-1")
     {
-        foreach (var step in new[] { "pidof", "previous-", "/readyz" })
+        foreach (var step in new[] { "pidof", "rmdir", "/readyz" })
             await Task.WhenAll(hosts.Select(host => host.RunAsync($"{Variables(host)} ID={id}\n{Block(step)}")));
     }
 

@@ -123,12 +123,13 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         Assert.Contains("specify their --location again", withoutBackups.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>A lost key, a wrong image and a broken location are each reported.</summary>
+    /// <summary>Tries a lost key, a wrong image, a broken location, a late mount and a swap without data.</summary>
     static async Task SurviveMistakesAsync(KubeadmHost host)
     {
         var status = Block("shadow status");
         await host.RunAsync("mv /etc/store-backup/key lost");
         Assert.Contains("does not contain their key", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
+        Assert.Contains("is missing", (await host.TryAsync(status)).Output, StringComparison.Ordinal);
         await host.RunAsync("test ! -e /etc/store-backup/key; mv lost /etc/store-backup/key");
 
         var mistyped = await host.TryAsync(Start.Replace(" --location", "9 --location", StringComparison.Ordinal));
@@ -140,6 +141,19 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         Assert.Contains("the backup failed", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
         await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); rm $parts; mv ../parts $parts");
         await host.UntilAsync(status);
+
+        await host.RunAsync("mount -t tmpfs late /mnt/etcd-backups");
+        await host.UntilAsync($"{Block("backup-sets").Trim()} | tail -n +2 | grep .");
+        await host.RunAsync("umount --lazy /mnt/etcd-backups");
+
+        var servers = await host.RunAsync(Servers);
+        foreach (var step in (string[])["pidof", "rmdir $ID"])
+            Assert.NotEqual(
+                0,
+                (await host.TryAsync($"set +e; ID=failed DATA={AgedCluster.DataDirectory}\n{Block(step)}")).ExitCode
+            );
+        await host.RunAsync($"test -d {AgedCluster.DataDirectory}/member -a -e /etc/kubernetes/manifests/etcd.yaml");
+        Assert.Equal(servers, await host.RunAsync(Servers));
     }
 
     /// <summary>The kubelet restarts etcd without data, so the shadow has begun another timeline by then.</summary>
@@ -165,7 +179,7 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         await host.RunAsync("mv /etc/kubernetes/manifests/etcd.yaml .");
         await host.UntilAsync($"! {Block("shadow status").Trim()} >status && grep 'recoverable from' status");
         await host.RunAsync("mv etcd.yaml /etc/kubernetes/manifests");
-        foreach (var step in (string[])["pidof", "previous-", "/readyz"])
+        foreach (var step in (string[])["pidof", "rmdir $ID", "/readyz"])
             await host.RunAsync($"{variables}\n{Block(step)}");
 
         var restored = (await host.RunAsync("kubectl -n shop get configmaps -o name | grep -c tick")).Trim();

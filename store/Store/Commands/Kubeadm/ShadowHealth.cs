@@ -31,9 +31,11 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
     /// <param name="since">The time that the backups must cover. Earlier failures are ignored.</param>
     public Task<Finding> DescribeBackupsAsync(DateTimeOffset? since = null) =>
         DescribeAsync(async () =>
-            pod.AgentUrl is { } url
+            pod.KeyFile is { } key && !File.Exists(key)
+                ? new($"their key {key} is missing; restore it from your copy", NeedsAction: true)
+            : pod.AgentUrl is { } url
                 ? Describe(await ReadStatusAsync(new(url)), since ?? DateTimeOffset.UtcNow - MaxBackupAge)
-                : new Finding("none, because the shadow was started without --location", IsHealthy: true)
+            : new Finding("none, because the shadow was started without --location", IsHealthy: true)
         );
 
     public void Dispose()

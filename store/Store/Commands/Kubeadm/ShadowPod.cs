@@ -29,6 +29,9 @@ sealed class ShadowPod(string text)
     /// <summary>The URL on which the agent serves its status, or <c>null</c> if the pod has no agent.</summary>
     public string? AgentUrl => FlagOf(Agent, "listen-metrics-urls");
 
+    /// <summary>The file with the backups' key, or <c>null</c> if they have none.</summary>
+    public string? KeyFile => FlagOf(Agent, "encryption-key-file");
+
     /// <summary>The settings for a connection to the shadow, which admits its own certificate for etcd.</summary>
     public MemberOptions Credentials =>
         new(new Uri(KubeadmShadow.ClientUrl))

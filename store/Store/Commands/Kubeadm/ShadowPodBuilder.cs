@@ -157,6 +157,9 @@ sealed class ShadowPodBuilder(EtcdManifest etcd, ShadowRequest request)
             volumes.Add(new YamlMappingNode { { "name", volume }, { "hostPath", host } });
             var mount = new YamlMappingNode { { "name", volume }, { "mountPath", target } };
             mount.Add("readOnly", isWritable ? "false" : "true");
+            // Otherwise, storage that is mounted later would hide the directory that the agent keeps writing to.
+            if (isWritable && name == ShadowPod.Agent)
+                mount.Add("mountPropagation", "HostToContainer");
             mounts.Add(mount);
         }
     }
