@@ -209,7 +209,7 @@ public static class RecoveryPlanner
         new(
             BackupFailure.NotRecoverable,
             content.Backups.Count > 0
-                    ? $"no backups found for cluster {cluster}; available clusters:"
+                    ? $"backup set {cluster} was not found; the backup sets are:"
                         + $" {string.Join(", ", content.Backups.Select(backup => backup.Incarnation).Distinct())}"
                         + DescribeUnusable(content)
                 : content.Unusable.Select(problem => problem.ActualLocation).OfType<string>().Distinct().ToList()

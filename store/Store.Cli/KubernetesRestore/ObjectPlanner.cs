@@ -180,7 +180,11 @@ sealed class ObjectPlanner(
         var key = versions.Key;
         var current = KubernetesObject.Read(versions.Current!) ?? await encrypted.CurrentAsync(key);
         if (!versions.IsRecreated && PendingDeletions.CanCancel(key, resource, current))
-            return new(key, ObjectAction.Cancel, ["it is terminating but still in use, so its deletion is canceled"]);
+            return new(
+                key,
+                ObjectAction.Cancel,
+                ["it is terminating but still in use, so a direct write to the datastore cancels its deletion"]
+            );
         if (current.IsTerminating())
             return ForDeleted(versions);
         var differs = resource is null || current is null || !ServerManagedFields.AreEquivalent(key, resource, current);

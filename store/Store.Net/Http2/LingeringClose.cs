@@ -21,7 +21,7 @@ public static class LingeringClose
     /// <summary>The time that a client gets to read what the kernel has buffered.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The amount of input that is discarded. It is bounded because it counts toward no client's share.</summary>
+    /// <summary>The limit on discarded input, which counts toward no client's share.</summary>
     const int MaxDiscardedBytes = 64 << 10;
 
     /// <param name="useHandshake">Adds the middleware up to the point at which the protocol is known.</param>

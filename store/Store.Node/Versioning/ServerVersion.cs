@@ -22,6 +22,8 @@ public static class ServerVersion
 
     public static readonly string Product = Build[0];
 
+    public static readonly string Commit = Build is [_, var hash, ..] ? hash[..Math.Min(hash.Length, 9)] : "unknown";
+
     /// <summary>
     /// The output of <c>--version</c>. The first four lines match etcd's format, for scripts that parse them.
     /// StoreCluster's own version information follows.
@@ -29,7 +31,7 @@ public static class ServerVersion
     public static string Text =>
         $"""
             etcd Version: {Etcd}
-            Git SHA: {(Build is [_, var commit, ..] ? commit[..Math.Min(commit.Length, 9)] : "unknown")}
+            Git SHA: {Commit}
             Go Version: none, .NET {Environment.Version}
             Go OS/Arch: linux/{GoArchitecture}
             Store Version: {Product}

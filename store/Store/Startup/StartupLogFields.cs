@@ -17,7 +17,7 @@ static class StartupLogFields
         [
             new("etcd-version", ServerVersion.Etcd),
             new("store-version", ServerVersion.Product),
-            new("git-sha", ""),
+            new("git-sha", ServerVersion.Commit),
             new("go-version", $"dotnet{Environment.Version}"),
             new("go-os", "linux"),
             new("go-arch", RuntimeInformation.ProcessArchitecture == Architecture.X64 ? "amd64" : "arm64"),
