@@ -27,27 +27,24 @@ public sealed partial class DocumentedCommandTests
         Assert.All(documentedFlags, flag => Assert.Matches($@"{flag}\b(?!-)", help));
     }
 
-    [Fact]
-    public void The_systemd_units_in_the_documentation_are_valid()
+    [Theory]
+    [InlineData("installation.md", "store.service")]
+    [InlineData("security.md", "store.service")]
+    [InlineData("backup-and-restore.md", "store-agent.service")]
+    public void The_systemd_units_in_the_documentation_are_valid(string page, string name)
     {
         Prerequisite.RequireTier2("systemd-analyze");
+        var unit = Assert.Single(Unit().Matches(File.ReadAllText(Repository.At("store/docs", page))));
+        Assert.Equal(name, unit.Groups[1].Value);
         var directory = Directory.CreateTempSubdirectory("units-");
         try
         {
-            var units = new[] { "installation.md", "backup-and-restore.md" }
-                .SelectMany(page => Unit().Matches(File.ReadAllText(Path.Combine(Repository.Root, "store/docs", page))))
-                .Select(found => (Name: found.Groups[1].Value, Text: found.Groups[2].Value))
-                .ToList();
-            Assert.Equal(["store.service", "store-agent.service"], units.Select(unit => unit.Name));
-            foreach (var (name, text) in units)
-                File.WriteAllText(
-                    Path.Combine(directory.FullName, name),
-                    text.Replace("/opt/store/store", "/bin/true", StringComparison.Ordinal)
-                );
-            var result = Shell.Run(
-                "/usr/bin/systemd-analyze",
-                ["verify", "--man=no", .. units.Select(unit => Path.Combine(directory.FullName, unit.Name))]
+            var file = Path.Combine(directory.FullName, name);
+            File.WriteAllText(
+                file,
+                unit.Groups[2].Value.Replace("/opt/store/store", "/bin/true", StringComparison.Ordinal)
             );
+            var result = Shell.Run("/usr/bin/systemd-analyze", "verify", "--man=no", file);
             Assert.DoesNotContain(directory.FullName, result.Succeeded().Error, StringComparison.Ordinal);
         }
         finally
