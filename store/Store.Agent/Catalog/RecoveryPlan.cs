@@ -247,8 +247,8 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         Newest(backups) is not { } newest
             ? "; no full backup exists"
             : $"; the latest recovery point is revision {newest.Until} at {FormatTime(newest.Chain[^1].Time)}, and the"
-                + $" oldest full backup is at revision"
-                + $" {backups.Where(backup => backup.IsFull).Min(backup => backup.To)}";
+                + $" oldest is revision {backups.Where(backup => backup.IsFull).Min(backup => backup.To)}"
+                + $" at {FormatTime(RecoveryWindow.FindAll(backups)[0].From)}";
 
     static string FormatTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);

@@ -36,13 +36,14 @@ sealed class AgentState
     }
 
     /// <summary>Resets the status, because information about a previous location or key no longer applies.</summary>
-    public void Reset(string location, string? publicKey)
+    public void Reset(string location, string? publicKey, string? keyId)
     {
         lock (gate)
             status = new()
             {
                 Location = location,
                 PublicKey = publicKey,
+                KeyId = keyId,
                 LastFailure = status.LastFailure,
             };
     }
@@ -65,7 +66,8 @@ sealed class AgentState
             {
                 ClusterId = member.ClusterId,
                 Directory = member.DirectoryPath,
-                RecoverableFrom = windows is [.., var last] ? last.From : null,
+                // The start is rounded up to a second, so it can follow the end of a new window.
+                RecoverableFrom = windows is [.., var last] ? (to < last.From ? to : last.From) : null,
                 Older = [.. windows.SkipLast(1).TakeLast(MaxOlderWindows)],
                 RecoverableTo = to,
                 Ambiguous = ambiguous,

@@ -23,6 +23,9 @@ public sealed record AgentStatus
 
     /// <summary>The ID of the public key that backups are encrypted with, if any.</summary>
     public string? PublicKey { get; init; }
+
+    /// <summary>The ID of the encryption key that the agent has loaded, if any.</summary>
+    public string? KeyId { get; init; }
     public string ClusterId { get; init; } = "";
 
     /// <summary>The directory of this cluster's backups at the location.</summary>

@@ -15,8 +15,7 @@ static class BackupsResponseMapper
             );
         return new()
         {
-            // The start is rounded up to a whole second, which the latest recovery point may not have reached yet.
-            RecoverableFromMs = Math.Min(Milliseconds(status.RecoverableFrom), Milliseconds(status.RecoverableTo)),
+            RecoverableFromMs = Milliseconds(status.RecoverableFrom),
             RecoverableToMs = Milliseconds(status.RecoverableTo),
             RecoverableRevision = status.RecoverableRevision,
             FullBackups = status.FullBackups,

@@ -99,7 +99,7 @@ public static class AgentProcess
         try
         {
             var services = new AgentServices(options, version, Time);
-            state.Reset(services.Location, services.Reader.Recipient);
+            state.Reset(services.Location, services.Reader.Recipient, services.KeyId);
             return services;
         }
         catch (Exception e)

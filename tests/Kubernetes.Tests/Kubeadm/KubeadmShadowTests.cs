@@ -123,14 +123,16 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         Assert.Contains("specify their --location again", withoutBackups.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>Tries a lost key, a wrong image, a broken location, a late mount and a swap without data.</summary>
+    /// <summary>Tries a lost key, a wrong image, a broken or replaced location, and a swap without data.</summary>
     static async Task SurviveMistakesAsync(KubeadmHost host)
     {
         var status = Block("shadow status");
         await host.RunAsync("mv /etc/store-backup/key lost");
         Assert.Contains("does not contain their key", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
         Assert.Contains("is missing", (await host.TryAsync(status)).Output, StringComparison.Ordinal);
-        await host.RunAsync("test ! -e /etc/store-backup/key; mv lost /etc/store-backup/key");
+        await host.RunAsync("test ! -e /etc/store-backup/key; openssl rand -hex 32 > /etc/store-backup/key");
+        Assert.Contains("use another key", (await host.TryAsync(status)).Output, StringComparison.Ordinal);
+        await host.RunAsync("mv lost /etc/store-backup/key");
 
         var mistyped = await host.TryAsync(Start.Replace(" --location", "9 --location", StringComparison.Ordinal));
         Assert.Contains("returns to its previous settings", mistyped.Error, StringComparison.Ordinal);
@@ -141,6 +143,10 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         Assert.Contains("the backup failed", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
         await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); rm $parts; mv ../parts $parts");
         await host.UntilAsync(status);
+
+        await host.RunAsync("rm -r /mnt/etcd-backups; mkdir /mnt/etcd-backups");
+        await host.UntilAsync($"! {status.Trim()}");
+        await host.RunAsync($"{Start}\n{status}");
 
         await host.RunAsync("mount -t tmpfs late /mnt/etcd-backups");
         await host.UntilAsync($"{Block("backup-sets").Trim()} | tail -n +2 | grep .");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Store.Agent;
+using Store.Agent.Format;
 using Store.Protocol;
 using Store.Protocol.Replication;
 using Store.Telemetry.Logging;
@@ -31,12 +32,14 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
     /// <param name="since">The time that the backups must cover. Earlier failures are ignored.</param>
     public Task<Finding> DescribeBackupsAsync(DateTimeOffset? since = null) =>
         DescribeAsync(async () =>
-            pod.KeyFile is { } key && !File.Exists(key)
-                ? new($"their key {key} is missing; restore it from your copy", NeedsAction: true)
-            : pod.AgentUrl is { } url
-                ? Describe(await ReadStatusAsync(new(url)), since ?? DateTimeOffset.UtcNow - MaxBackupAge)
-            : new Finding("none, because the shadow was started without --location", IsHealthy: true)
-        );
+        {
+            if (pod.AgentUrl is not { } url)
+                return new("none, because the shadow was started without --location", IsHealthy: true);
+            var status = await ReadStatusAsync(new(url));
+            return CheckKey(pod.KeyFile, status) is { } problem
+                ? new(problem, NeedsAction: true)
+                : Describe(status, since ?? DateTimeOffset.UtcNow - MaxBackupAge);
+        });
 
     public void Dispose()
     {
@@ -85,6 +88,25 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
                 IsHealthy: time > since
             )
             : new("the location has no backup of the current timeline");
+    }
+
+    /// <summary>A restore needs the node's file, but the agent keeps its key if that is deleted or replaced.</summary>
+    static string? CheckKey(string? file, JsonNode agent)
+    {
+        if (file is null || (string?)agent["keyId"] is not { } used)
+            return null;
+        if (!File.Exists(file))
+            return $"their key {file} is missing; restore it from your copy";
+        try
+        {
+            return BackupKey.Read(file).Id == used
+                ? null
+                : $"they use another key than {file}; put their key back, or run `store kubeadm shadow start` again";
+        }
+        catch (BackupException e)
+        {
+            return e.Message;
+        }
     }
 
     static async Task<Finding> DescribeAsync(Func<Task<Finding>> describe)

@@ -51,6 +51,8 @@ sealed class ShadowSetup
             isChanged ? $"starting the static pod {ShadowPod.Name}" : "the pod's settings are unchanged"
         );
         State = "etcd is unchanged, and the pod remains: run this command again, or `store kubeadm shadow remove`";
+        if (!isChanged)
+            await StopIfBackupsFailAsync(pod);
         files.Write(pod);
         try
         {
@@ -76,8 +78,7 @@ sealed class ShadowSetup
             return;
         }
         progress.Step("stop", $"stopping the static pod {ShadowPod.Name}");
-        files.Pause();
-        await progress.WaitAsync("the shadow to exit", () => Task.FromResult(!ShadowFiles.IsRunningOn(data)));
+        await StopAsync(files, data, progress);
         ShadowFiles.DeleteData(data);
         files.Remove();
         progress.Step(
@@ -152,6 +153,22 @@ sealed class ShadowSetup
             && Volume.ForPath(location).IsSameAs(Volume.ForPath(etcd.HostDataDirectory))
         )
             progress.Warn($"{location} is on etcd's disk, so the backups can fill that disk and are lost with it");
+    }
+
+    /// <summary>A pod keeps the files that it has mounted, even if they have been deleted and created again.</summary>
+    async Task StopIfBackupsFailAsync(ShadowPod pod)
+    {
+        using var health = new ShadowHealth(pod);
+        if (!(await health.DescribeBackupsAsync()).NeedsAction)
+            return;
+        progress.Step("restart", "restarting the pod, because its backups fail");
+        await StopAsync(files, pod.DataDirectory, progress);
+    }
+
+    static Task StopAsync(ShadowFiles files, string dataDirectory, StepReporter progress)
+    {
+        files.Pause();
+        return progress.WaitAsync("the shadow to exit", () => Task.FromResult(!ShadowFiles.IsRunningOn(dataDirectory)));
     }
 
     static async Task<bool> FollowsEtcdAsync(ShadowPod pod)
