@@ -2,14 +2,19 @@ using System.Text.RegularExpressions;
 
 namespace Kubernetes.Tests;
 
-/// <summary>A page in operator/docs whose commands and manifests the tests run.</summary>
+/// <summary>A page, relative to operator/docs, whose commands and manifests the tests run.</summary>
 sealed partial record Guide(string Page)
 {
     public static readonly Guide Recovery = new("disaster-recovery.md"),
         Backups = new("backup-and-restore.md"),
         Standby = new("standby.md"),
         Shadow = new("shadow.md"),
+        Migration = new("migration.md"),
+        Chart = new("../../charts/store-cluster/README.md"),
         Runbooks = new("runbooks.md");
+
+    /// <summary>The command that reads a manifest without a kind, which is a part of the guides' StoreCluster.</summary>
+    public const string Patch = "kubectl patch storecluster orders --type merge --patch-file /dev/stdin";
 
     /// <summary>The page's code blocks and inline commands as shell scripts, in order and without duplicates.</summary>
     public IReadOnlyList<string> Scripts =>
@@ -45,8 +50,7 @@ sealed partial record Guide(string Page)
             "console" => string.Join('\n', Prompted().Matches(body).Select(command => command.Groups["line"].Value)),
             "yaml" when body.StartsWith("apiVersion", StringComparison.Ordinal) =>
                 $"kubectl apply -f - <<'END'\n{body}\nEND",
-            // A manifest without a kind is a part of the guides' StoreCluster.
-            "yaml" => $"kubectl patch storecluster orders --type merge --patch-file /dev/stdin <<'END'\n{body}\nEND",
+            "yaml" => $"{Patch} <<'END'\n{body}\nEND",
             _ => body,
         };
     }

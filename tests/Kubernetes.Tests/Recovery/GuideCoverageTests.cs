@@ -11,6 +11,7 @@ public sealed partial class GuideCoverageTests
     [InlineData(nameof(Guide.Backups))]
     [InlineData(nameof(Guide.Standby))]
     [InlineData(nameof(Guide.Shadow))]
+    [InlineData(nameof(Guide.Migration))]
     public void A_test_follows_every_command_of_the_guide(string name)
     {
         var guide = (Guide)typeof(Guide).GetField(name)!.GetValue(null)!;
@@ -23,7 +24,7 @@ public sealed partial class GuideCoverageTests
     }
 
     [GeneratedRegex(
-        @"(?<guide>Recovery|Backups|Standby|Shadow)\.Find\(\s*""(?<text>(?:[^""\\]|\\.)+)""",
+        @"(?<guide>Recovery|Backups|Standby|Shadow|Migration)\.Find\(\s*""(?<text>(?:[^""\\]|\\.)+)""",
         default,
         1000
     )]

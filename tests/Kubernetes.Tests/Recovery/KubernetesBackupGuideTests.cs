@@ -27,7 +27,8 @@ public sealed class KubernetesBackupGuideTests
             ("https://minio.example:9000", cluster.Bucket.Endpoint),
         ];
         await cluster.RunAsync(Backups.Find("access-key-id"), ("=ID", "=test"), ("=SECRET", "=testsecret"));
-        await cluster.RunAsync(Backups.Find("unique for each cluster"), bucket);
+        await cluster.RunAsync(Backups.Find("unique for each cluster"), [.. bucket, (Patch, "sed 1d > target")]);
+        await cluster.RunAsync($"KUBE_EDITOR=\"sed -i '/^spec:/r target'\" {Backups.Find("kubectl edit")}");
         await cluster.RunAsync(Backups.Find("pitrDays"));
         await cluster.RunAsync(Backups.Find("kind: StoreBackupSchedule"));
         await cluster.UntilHealthyAsync();

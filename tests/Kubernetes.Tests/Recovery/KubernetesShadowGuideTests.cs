@@ -16,7 +16,8 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
     const string UseConsole = """
         trap "kill -- -$!" EXIT
         until grep -q token= link; do kill -0 $!; sleep 0.2; done
-        origin=$(sed 's|/console/.*||' link) token=$(sed 's/.*token=//' link)
+        url=$(grep -o 'http.*token=[^ ]*' link)
+        origin=${url%/console/*} token=${url#*token=}
         session=$(curl -sSf --noproxy '*' $origin/local/session -d "{\"token\": \"$token\"}" | cut -d'"' -f4)
         curl -sSf --noproxy '*' $origin/v3/history/bounds -H "Console-Session: $session" -d '{}'
         """;
@@ -93,9 +94,11 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
         Assert.Contains("orders: Shadow, 1 of 1", report, StringComparison.Ordinal);
         Assert.Contains("Shadow of etcd in timeline 1 (gaps: 0)", report, StringComparison.Ordinal);
         await shell.RunAsync(Shadow.Find("helm test"));
-        var console = Shadow.Find("kubectl storecluster console");
-        var bounds = await shell.RunAsync($"set -m; touch link; {console} > link &\n{UseConsole}");
-        Assert.Contains("revision", bounds, StringComparison.OrdinalIgnoreCase);
+        foreach (var console in (string[])[Shadow.Find("kubectl storecluster console"), Shadow.Find("-- console")])
+        {
+            var bounds = await shell.RunAsync($"set -m; : > link; {console} > link &\n{UseConsole}");
+            Assert.Contains("revision", bounds, StringComparison.OrdinalIgnoreCase);
+        }
         // This etcd does not belong to Kubernetes, so the guide's restore is replaced by another command.
         var history = await shell.RunAsync(Shadow.Find("-- restore"), ("restore --namespace shop", "history second"));
         Assert.Contains("second", history, StringComparison.Ordinal);
