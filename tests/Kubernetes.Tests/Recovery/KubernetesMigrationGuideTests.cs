@@ -59,7 +59,7 @@ public sealed class KubernetesMigrationGuideTests : IAsyncLifetime
             Migration.Find("patch service"),
             ("\"storecluster.io/cluster\": \"orders\"", "\"app\": \"etcd\"")
         );
-        await shell.RunAsync("kubectl delete storecluster orders --cascade foreground");
+        await shell.RunAsync("kubectl delete storecluster orders --cascade=foreground");
         await shell.RunAsync(Migration.Find("alarm disarm"));
         await UntilAsync("put returned kept", "OK");
         Assert.Equal("first\nkept\nlast\nkept\nreturned\nkept", await GetAllAsync());
