@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using DnsClient;
-using DnsClient.Protocol;
+using SrvRecord = DnsClient.Protocol.SrvRecord;
 
 namespace Store.Client;
 

@@ -107,7 +107,7 @@ public sealed partial class DirectoryTests
     /// </summary>
     static IEnumerable<Reference> CompiledReferences(Project project)
     {
-        var output = Path.Combine(project.DirectoryPath, "bin", Repository.Configuration, "net10.0");
+        var output = Path.Combine(project.DirectoryPath, "bin", Repository.Configuration, "net11.0");
         var types = new ArchLoader()
             .LoadFilteredDirectory(output, project.AssemblyName + ".dll")
             .Build()

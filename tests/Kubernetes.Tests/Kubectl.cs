@@ -23,7 +23,7 @@ static class Kubectl
         (await TryAsync(arguments)).Succeeded().Output;
 
     public static async Task<JsonElement> GetAsync(params string[] arguments) =>
-        JsonDocument.Parse(await RunAsync(["get", "-o", "json", .. arguments])).RootElement;
+        JsonElement.Parse(await RunAsync(["get", "-o", "json", .. arguments]));
 
     /// <summary>
     /// Reads one of the operator's custom resources directly from the API server. Tests poll four times per second, and

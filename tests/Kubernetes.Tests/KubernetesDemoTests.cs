@@ -98,7 +98,7 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
             )
             // The demo has no backups or tenants. Store.Agent.Tests and Store.Server.Tests cover those dashboards.
             where Path.GetFileName(file) is not ("backups.json" or "tenants.json")
-            let dashboard = JsonDocument.Parse(File.ReadAllText(file)).RootElement
+            let dashboard = JsonElement.Parse(File.ReadAllText(file))
             from panel in dashboard.GetProperty("panels").EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()
             select ExpandVariables(dashboard, target.GetProperty("expr").GetString()!);

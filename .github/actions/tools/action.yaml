@@ -1,5 +1,5 @@
 name: Install tools
-description: Installs micromamba and exactly the .NET SDK that global.json names, which the lock files depend on.
+description: Installs micromamba, Node.js and exactly the .NET SDK in global.json, which the lock files depend on.
 
 runs:
   using: composite
@@ -13,6 +13,9 @@ runs:
     - uses: actions/setup-dotnet@v5
       with:
         dotnet-version: ${{ steps.sdk.outputs.version }}
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

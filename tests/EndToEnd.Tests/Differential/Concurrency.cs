@@ -35,7 +35,9 @@ static class Concurrency
             if (position < 0)
             {
                 // The request is still in flight or is about to be rejected.
-                await Task.WhenAny(call, Task.Delay(1));
+                await ((Task)call)
+                    .WaitAsync(TimeSpan.FromMilliseconds(1))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
             }
             evicted.Add(Normalizer.Text(queue[0]));

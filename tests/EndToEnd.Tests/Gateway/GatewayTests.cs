@@ -101,9 +101,7 @@ public sealed class GatewayTests
                 StringSplitOptions.RemoveEmptyEntries
             )
         )
-            bytes.AddRange(
-                JsonDocument.Parse(line).RootElement.GetProperty("result").GetProperty("blob").GetBytesFromBase64()
-            );
+            bytes.AddRange(JsonElement.Parse(line).GetProperty("result").GetProperty("blob").GetBytesFromBase64());
 
         var all = bytes.ToArray();
         Assert.True(all.Length > 4096);

@@ -185,14 +185,12 @@ public sealed class MigrationTests : IDisposable
     async Task AssertSameStatusAsync(string name)
     {
         string[] arguments = ["snapshot", "status", FileOf(name), "-w", "json"];
-        var etcdutl = JsonDocument
-            .Parse(
-                (await Shell.RunAsync(Binaries.Etcdutl, arguments, null, TimeSpan.FromSeconds(60))).Succeeded().Output
-            )
-            .RootElement;
-        var store = JsonDocument
-            .Parse((await Shell.RunAsync(Binaries.Store, arguments, null, TimeSpan.FromSeconds(60))).Succeeded().Output)
-            .RootElement;
+        var etcdutl = JsonElement.Parse(
+            (await Shell.RunAsync(Binaries.Etcdutl, arguments, null, TimeSpan.FromSeconds(60))).Succeeded().Output
+        );
+        var store = JsonElement.Parse(
+            (await Shell.RunAsync(Binaries.Store, arguments, null, TimeSpan.FromSeconds(60))).Succeeded().Output
+        );
         foreach (var property in etcdutl.EnumerateObject())
             Assert.Equal(property.Value.GetInt64(), store.GetProperty(property.Name).GetInt64());
         Assert.Equal("3.6.0", store.GetProperty("version").GetString());
@@ -216,7 +214,7 @@ public sealed class MigrationTests : IDisposable
     }
 
     static async Task<JsonElement> EtcdctlJsonAsync(MemberProcess member, params string[] arguments) =>
-        JsonDocument.Parse(await EtcdctlAsync(member, [.. arguments, "-w", "json"])).RootElement;
+        JsonElement.Parse(await EtcdctlAsync(member, [.. arguments, "-w", "json"]));
 
     static ByteString Text(string text) => ByteString.CopyFromUtf8(text);
 }

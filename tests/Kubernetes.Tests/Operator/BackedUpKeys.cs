@@ -20,7 +20,7 @@ static class BackedUpKeys
     {
         var response = (await endpoint.EtcdctlAsync(["get", "none", "-w", "json"])).Succeeded().Output;
         return long.Parse(
-            JsonDocument.Parse(response).RootElement.GetProperty("header").GetProperty("revision").ToString(),
+            JsonElement.Parse(response).GetProperty("header").GetProperty("revision").ToString(),
             CultureInfo.InvariantCulture
         );
     }
@@ -42,7 +42,7 @@ static class BackedUpKeys
     }
 
     static async Task<long> RecoverableRevisionAsync(string cluster) =>
-        JsonDocument
+        JsonElement
             .Parse(
                 await Kubectl.RunAsync(
                     "get",
@@ -50,6 +50,6 @@ static class BackedUpKeys
                     $"/api/v1/namespaces/default/pods/{cluster}-1-0:2385/proxy/status"
                 )
             )
-            .RootElement.GetProperty("recoverableRevision")
+            .GetProperty("recoverableRevision")
             .GetInt64();
 }

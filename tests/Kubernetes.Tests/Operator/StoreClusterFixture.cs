@@ -87,7 +87,7 @@ public sealed class StoreClusterFixture : IAsyncLifetime
             json.TryGetProperty("status", out var status)
             && status.TryGetProperty("observedGeneration", out var seen)
             && seen.GetInt64() == json.GetProperty("metadata").GetProperty("generation").GetInt64();
-        return current ? status : JsonDocument.Parse("{}").RootElement;
+        return current ? status : JsonElement.Parse("{}");
     }
 
     /// <summary>Polls until the status reflects the current generation and satisfies the predicate.</summary>

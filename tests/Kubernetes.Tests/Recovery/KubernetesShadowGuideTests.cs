@@ -257,6 +257,6 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
 
     static int? Counter(JsonElement status, string name) =>
         Replication(status, "shadow") is { Length: > 0 } shadow
-            ? JsonDocument.Parse(shadow).RootElement.GetProperty(name).GetInt32()
+            ? JsonElement.Parse(shadow).GetProperty(name).GetInt32()
             : null;
 }

@@ -56,7 +56,7 @@ public sealed class KubernetesStandbyGuideTests
 
         await cluster.RunAsync(string.Join('\n', steps));
 
-        var lost = JsonDocument.Parse(await cluster.RunAsync("head -1 lost-writes.json")).RootElement;
+        var lost = JsonElement.Parse(await cluster.RunAsync("head -1 lost-writes.json"));
         Assert.Contains(
             Convert.ToBase64String("/orders/2"u8),
             $"{Assert.Single(lost.GetProperty("writes").EnumerateArray())}",

@@ -81,7 +81,7 @@ sealed class ControlPlaneLoad(ITestOutputHelper output)
             async () =>
             {
                 var (code, text) = await server.TrySendAsync(method, path, body);
-                result = code is 200 or 201 ? JsonDocument.Parse(text).RootElement : null;
+                result = code is 200 or 201 ? JsonElement.Parse(text) : null;
                 var isRepeated = attempts++ > 0 && code == (method == HttpMethod.Post ? 409 : 404);
                 return result is not null || isRepeated ? null : $"{method} {path}: {code}: {text}";
             },

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Xunit;
@@ -97,7 +96,7 @@ sealed class HostedApiServer : IAsyncDisposable
     {
         var (code, text) = await TrySendAsync(method, path, body);
         return code is 200 or 201
-            ? JsonDocument.Parse(text).RootElement
+            ? JsonElement.Parse(text)
             : throw new InvalidOperationException($"{method} {path}: {code}: {text}");
     }
 

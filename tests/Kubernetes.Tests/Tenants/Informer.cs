@@ -84,7 +84,7 @@ sealed class Informer : IAsyncDisposable
         using var events = await server.WatchAsync(path, version);
         while (await events.ReadLineAsync(stop.Token) is { } line)
         {
-            var change = JsonDocument.Parse(line).RootElement;
+            var change = JsonElement.Parse(line);
             var (type, item) = (change.GetProperty("type").GetString(), change.GetProperty("object"));
             if (type == "ERROR")
                 return false;

@@ -36,7 +36,7 @@ static class WatchedWrites
             await server.CreateConfigMapAsync(Namespace, name);
             var line = await watch.ReadLineAsync(cancellation).AsTask().WaitAsync(EventTimeout, cancellation);
             Assert.NotNull(line);
-            var change = JsonDocument.Parse(line).RootElement;
+            var change = JsonElement.Parse(line);
             Assert.True(change.GetProperty("type").GetString() == "ADDED", line);
             Assert.Equal(name, change.GetProperty("object").GetProperty("metadata").GetProperty("name").GetString());
             Assert.Equal(writes, (await server.ListAsync(ConfigMaps)).Count);

@@ -479,9 +479,7 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
         using var http = new HttpClient();
         await Kubectl.UntilAsync(
             async () =>
-                JsonDocument
-                    .Parse(await http.GetStringAsync(agent, Cancellation))
-                    .RootElement.GetProperty("recoverableRevision")
+                JsonElement.Parse(await http.GetStringAsync(agent, Cancellation)).GetProperty("recoverableRevision")
                     is var recoverable
                 && recoverable.GetInt64() < before
                     ? $"revision {before} is not backed up; the recoverable revision is {recoverable}"

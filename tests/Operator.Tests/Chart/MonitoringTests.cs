@@ -190,7 +190,7 @@ public sealed partial class MonitoringTests
             .. from file in Directory
                 .GetFiles(Path.Combine(Monitoring, "dashboards"), "*.json")
                 .Order(StringComparer.Ordinal)
-            from panel in JsonDocument.Parse(File.ReadAllText(file)).RootElement.GetProperty("panels").EnumerateArray()
+            from panel in JsonElement.Parse(File.ReadAllText(file)).GetProperty("panels").EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()
             select GrafanaVariable()
                 .Replace(

@@ -40,7 +40,7 @@ sealed class AgentUnderTest : IAsyncDisposable
     public bool IsRunning => process.IsRunning;
 
     public async Task<JsonElement> StatusAsync(CancellationToken cancellationToken) =>
-        JsonDocument.Parse(await Http.GetStringAsync(new Uri(Url + "/status"), cancellationToken)).RootElement;
+        JsonElement.Parse(await Http.GetStringAsync(new Uri(Url + "/status"), cancellationToken));
 
     public Task<string> GetAsync(string path, CancellationToken cancellationToken) =>
         Http.GetStringAsync(new Uri(Url + path), cancellationToken);

@@ -127,13 +127,13 @@ public sealed class MonitoringTests : IDisposable
 
     static List<string> Expressions() =>
         [
-            .. from panel in JsonDocument
+            .. from panel in JsonElement
                 .Parse(
                     File.ReadAllText(
                         Path.Combine(Repository.Root, "charts/store-operator/monitoring/dashboards/backups.json")
                     )
                 )
-                .RootElement.GetProperty("panels")
+                .GetProperty("panels")
                 .EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()
             let expression = target.GetProperty("expr").GetString()!

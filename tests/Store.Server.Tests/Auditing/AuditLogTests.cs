@@ -78,10 +78,7 @@ public sealed class AuditLogTests : IDisposable
         MethodRows.Table.Methods.Single(row => row.Descriptor.InputType == request.Descriptor).AuditSubjectOf(request)!;
 
     static List<JsonElement> Lines(string text) =>
-        [
-            .. text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => JsonDocument.Parse(line).RootElement),
-        ];
+        [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line))];
 
     /// <summary>
     /// A forged content type header could disguise the call as a plain HTTP request. Plain HTTP requests are logged

@@ -98,7 +98,7 @@ public sealed partial class EtcdLogTests
             .. cluster
                 .Members.SelectMany(member => member.Log().Split('\n'))
                 .Where(line => line.StartsWith('{') && line.EndsWith('}'))
-                .Select(line => JsonDocument.Parse(line).RootElement),
+                .Select(line => JsonElement.Parse(line)),
         ];
 
     void Compare(string list, List<JsonElement> lines)

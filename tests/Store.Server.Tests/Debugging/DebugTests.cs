@@ -51,7 +51,7 @@ public sealed class DebugTests
                 .Where(line =>
                     line.Contains(message, StringComparison.Ordinal) && line.Contains(method, StringComparison.Ordinal)
                 )
-                .Select(line => JsonDocument.Parse(line).RootElement)
+                .Select(line => JsonElement.Parse(line))
                 .First();
 
         static IEnumerable<string> Steps(JsonElement line) =>

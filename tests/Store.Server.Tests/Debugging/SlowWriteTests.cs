@@ -173,7 +173,7 @@ public sealed class SlowWriteTests
                 line.Contains("request stats", StringComparison.Ordinal)
                 && line.Contains("KV/Put", StringComparison.Ordinal)
             )
-            .Select(line => JsonDocument.Parse(line).RootElement)
+            .Select(line => JsonElement.Parse(line))
             .Last()
             .GetProperty("steps")
             .EnumerateArray()

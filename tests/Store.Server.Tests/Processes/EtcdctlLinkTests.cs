@@ -34,7 +34,7 @@ public sealed class EtcdctlLinkTests : IDisposable
             StringComparison.Ordinal
         );
         var all = await RunAsync($"--endpoints={store.ClientUrl}", "endpoint", "health", "--cluster", "-w", "json");
-        var health = JsonDocument.Parse(all.Output).RootElement[0];
+        var health = JsonElement.Parse(all.Output)[0];
         Assert.Equal(
             (store.ClientUrl, true),
             (health.GetProperty("endpoint").GetString(), health.GetProperty("health").GetBoolean())

@@ -142,5 +142,5 @@ public class EtcdctlTests
     }
 
     static async Task<JsonElement> JsonAsync(string version, MemberProcess store, params string[] arguments) =>
-        JsonDocument.Parse(await RunAsync(version, store, [.. arguments, "--write-out=json"])).RootElement;
+        JsonElement.Parse(await RunAsync(version, store, [.. arguments, "--write-out=json"]));
 }

@@ -68,7 +68,7 @@ public class ProcessTests
         Assert.StartsWith("etcd Version: 3.7.", output, StringComparison.Ordinal);
         // Inventory tools also parse these lines.
         foreach (
-            var line in new[] { @"Git SHA: \w+", @"Go Version: .*\.NET 10\..*", "Go OS/Arch: linux/(amd64|arm64)" }
+            var line in new[] { @"Git SHA: \w+", @"Go Version: .*\.NET 11\..*", "Go OS/Arch: linux/(amd64|arm64)" }
         )
             Assert.Matches($"(?m)^{line}$", output);
     }

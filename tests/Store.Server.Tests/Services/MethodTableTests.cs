@@ -126,7 +126,7 @@ public sealed class MethodTableTests : IDisposable
         await store.StopAsync();
 
         var audited = (await File.ReadAllLinesAsync(path, Token))
-            .Select(line => JsonDocument.Parse(line).RootElement)
+            .Select(line => JsonElement.Parse(line))
             .Where(line => line.GetProperty("stage").GetString() == "ResponseComplete")
             .Select(line => $"{line.GetProperty("via")} {line.GetProperty("method")}");
         // The test harness makes additional calls, so the counts are lower bounds.

@@ -236,7 +236,10 @@ public sealed class RetentionTests
             var (from, to, revision) = (random.Next(Keys - 1), random.Next(Keys), step / 10 + random.Next(5));
             to = Math.Max(to, from + 1);
             var (batch, keys) = (new AppliedBatch(), new KeySpan(Key(from), Key(to)));
-            Assert.Equal((model[from..to].Min(), model[from..to].Max()), (map.LowestIn(keys), map.HighestIn(keys)));
+            Assert.Equal(
+                (model.Take(from..to).Min(), model.Take(from..to).Max()),
+                (map.LowestIn(keys), map.HighestIn(keys))
+            );
             map.Max(RevisionMap.Of([(keys, revision)], RevisionMap.Never)).Save(map, batch, MetaKeys.HistoryFloors);
             engine.Write(batch.Writes);
             map = RevisionMap.Load(engine, MetaKeys.HistoryFloors, RevisionMap.Never);
