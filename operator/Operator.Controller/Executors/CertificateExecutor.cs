@@ -27,7 +27,6 @@ sealed class CertificateExecutor(ObjectWriter writer)
             Step.SetSecretOwner own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
             DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
             DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
     public async Task<ReconcileError?> ApplyAsync(V1Secret rendered)

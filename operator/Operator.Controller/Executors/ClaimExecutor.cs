@@ -21,7 +21,6 @@ sealed class ClaimExecutor(ObjectWriter writer)
             ),
             Step.MarkClaim mark => MarkAsync(mark),
             Step.SetClaimOwner own => writer.SetOwnedAsync<V1PersistentVolumeClaim>(own.Claim, own.Uid, own.Owned),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
     /// <summary>

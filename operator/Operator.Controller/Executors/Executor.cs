@@ -64,6 +64,5 @@ sealed class Executor(
             (null, _) => new NoMemberAvailableError(),
             (_, ConfigureTenants configure) => await client.ConfigureAsync(configure.Settings),
             (_, RevokeTenantUsers revoke) => await client.Users.DeleteAsync(revoke.Users),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 }

@@ -33,7 +33,6 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
                 await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.LongTimeout),
             MoveLeader move => async () =>
                 await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.LongTimeout),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
         return await member.ChangeAsync(change);
     }

@@ -35,7 +35,6 @@ sealed class ReplicationExecutor(ReplicationObserver observer)
                 ),
                 CancelSwitchover => client.CancelAsync(WholeCluster, remove: false),
                 RejoinSource rejoin => client.RejoinAsync(rejoin.Request),
-                _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
             }
         );
     }

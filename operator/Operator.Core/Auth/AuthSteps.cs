@@ -8,7 +8,7 @@ namespace Operator.Core.Auth;
 /// a password. The controller reads the passwords when it executes the step. It first checks with the API server that
 /// the StoreCluster has not changed since the step was planned.
 /// </summary>
-public abstract record AuthChange(string Description) : Step(Description);
+public closed record AuthChange(string Description) : Step(Description);
 
 /// <summary>Records in status that the operator manages authentication.</summary>
 public sealed record ManageAuth() : Step.Journal("enabling authentication")

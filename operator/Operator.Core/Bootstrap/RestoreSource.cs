@@ -4,7 +4,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Bootstrap;
 
 /// <summary>The source of a restore, specified either in full or as a reference to a StoreBackup.</summary>
-public abstract record RestoreSource
+public closed record RestoreSource
 {
     RestoreSource() { }
 

@@ -5,7 +5,7 @@ namespace Operator.Core.Membership;
 /// <summary>
 /// A membership change that requires consensus. The store rejects a change that would cause a quorum loss.
 /// </summary>
-public abstract record MemberChange(string Description) : Step(Description);
+public closed record MemberChange(string Description) : Step(Description);
 
 public sealed record AddLearner(MemberName Member, string PeerUrl) : MemberChange($"adding {Member} as a learner");
 

@@ -3,7 +3,7 @@ using Operator.Api;
 namespace Operator.Core.Model;
 
 /// <summary>The result of a rule. A rule that has nothing to do returns null.</summary>
-public abstract record Decision
+public closed record Decision
 {
     Decision() { }
 

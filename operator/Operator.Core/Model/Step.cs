@@ -11,7 +11,7 @@ namespace Operator.Core.Model;
 /// features. Feature-specific steps are declared in the feature's own directory. A <see cref="Journal"/> step needs no
 /// executor.
 /// </remarks>
-public abstract record Step(string Description)
+public closed record Step(string Description)
 {
     /// <summary>The text for status messages. It is not public, so that <c>ToString</c> omits it.</summary>
     protected internal string Description { get; } = Description;
@@ -32,7 +32,7 @@ public abstract record Step(string Description)
     /// A step that records an intended operation in the status, before the operation has any side effects. The write is
     /// a compare-and-swap on the resource version.
     /// </summary>
-    public abstract record Journal(string Description) : Step(Description)
+    public closed record Journal(string Description) : Step(Description)
     {
         public abstract StoreClusterStatus Record(StoreClusterStatus status, DateTime now);
     }
@@ -153,7 +153,7 @@ public abstract record Step(string Description)
     }
 
     /// <summary>A change to a member's PVC, which may affect its data.</summary>
-    public abstract record ClaimChange(string Description) : Step(Description);
+    public closed record ClaimChange(string Description) : Step(Description);
 
     public sealed record DeleteClaim(MemberName Member, string Claim, string Uid) : ClaimChange($"deleting PVC {Claim}")
     {
@@ -185,7 +185,7 @@ public abstract record Step(string Description)
         : ClaimChange($"PVC {Claim} will be {(Owned ? "deleted" : "retained")} when the StoreCluster is deleted");
 
     /// <summary>A change to certificates or their distribution.</summary>
-    public abstract record CertificateChange(string Description) : Step(Description);
+    public closed record CertificateChange(string Description) : Step(Description);
 
     /// <summary>Adds or removes the owner reference of a Secret. See <see cref="SecretRetention"/>.</summary>
     public sealed record SetSecretOwner(string Secret, string Uid, bool Owned)

@@ -6,7 +6,7 @@ namespace Operator.Core.Model;
 /// The state of the nodes that a PersistentVolume is bound to. It is read from the Node objects, because the
 /// scheduler's messages do not distinguish a full node from a lost one.
 /// </summary>
-public abstract record VolumeNodeAffinity
+public closed record VolumeNodeAffinity
 {
     VolumeNodeAffinity() { }
 

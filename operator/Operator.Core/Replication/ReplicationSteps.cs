@@ -4,7 +4,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Replication;
 
 /// <summary>A request to the store's replication API. Steps contain no credentials.</summary>
-public abstract record ReplicationChange(string Description) : Step(Description);
+public closed record ReplicationChange(string Description) : Step(Description);
 
 public sealed record RemoveLink() : ReplicationChange("detaching the cluster from its former sites");
 

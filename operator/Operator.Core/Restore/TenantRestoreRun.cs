@@ -16,7 +16,7 @@ public enum TenantRestoreCall
 }
 
 /// <summary>The store's response to a <see cref="TenantRestoreCall"/>.</summary>
-public abstract record TenantRestoreResponse
+public closed record TenantRestoreResponse
 {
     public sealed record Planned(long Revision, long Keys) : TenantRestoreResponse;
 

@@ -4,7 +4,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Tenants;
 
 /// <summary>A step of a tenant's move. The other cluster is the one that does not serve the tenant.</summary>
-public abstract record MoveStep(string Description) : TenantStep(Description)
+public closed record MoveStep(string Description) : TenantStep(Description)
 {
     /// <summary>Writes status.clusterRef and status.move.</summary>
     /// <param name="Event">The reason of the event that reports the change, or <c>null</c> for no event.</param>

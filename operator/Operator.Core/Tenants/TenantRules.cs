@@ -3,7 +3,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Tenants;
 
 /// <summary>A change that the reconcile of a StoreCluster makes to the tenants in the store.</summary>
-public abstract record TenantsChange(string Description) : Step(Description);
+public closed record TenantsChange(string Description) : Step(Description);
 
 public sealed record ConfigureTenants(ClusterSettings Settings) : TenantsChange("applying spec.tenants");
 

@@ -6,7 +6,7 @@ using Operator.Core.Tls;
 namespace Operator.Core.Tenants;
 
 /// <summary>The single change that a reconcile of a StoreTenant makes. Every step can be repeated safely.</summary>
-public abstract record TenantStep(string Description)
+public closed record TenantStep(string Description)
 {
     /// <summary>Returns only the description, because steps contain keys and passwords.</summary>
     public sealed override string ToString() => Description;

@@ -44,7 +44,7 @@ public sealed record FullBackupRequest(string After, DateTimeOffset Since)
 }
 
 /// <summary>Decides which backup is due.</summary>
-public abstract record NextBackup
+public closed record NextBackup
 {
     NextBackup() { }
 

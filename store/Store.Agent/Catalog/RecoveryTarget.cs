@@ -1,7 +1,7 @@
 namespace Store.Agent.Catalog;
 
 /// <summary>The recovery point that a restore should reach.</summary>
-public abstract record RecoveryTarget
+public closed record RecoveryTarget
 {
     RecoveryTarget() { }
 

@@ -1,7 +1,7 @@
 namespace Store.Agent.Targets;
 
 /// <summary>The location of a backup target and the settings for accessing it.</summary>
-public abstract record LocationOptions
+public closed record LocationOptions
 {
     LocationOptions() { }
 
@@ -11,7 +11,7 @@ public abstract record LocationOptions
     /// <param name="Prefix">
     /// The prefix of every object name, without leading or trailing slashes. It may be empty.
     /// </param>
-    public abstract record Server(string Prefix) : LocationOptions
+    public closed record Server(string Prefix) : LocationOptions
     {
         /// <summary>The service endpoint, or <c>null</c> to derive it from the other settings.</summary>
         public Uri? Endpoint { get; init; }
@@ -79,7 +79,6 @@ public abstract record LocationOptions
             LocalDirectory(var path) => new DirectoryTarget(path),
             S3 bucket => new S3Target(bucket),
             Azure container => new AzureTarget(container),
-            _ => throw new System.Diagnostics.UnreachableException(),
         };
 
     /// <summary>Parses a backup location.</summary>

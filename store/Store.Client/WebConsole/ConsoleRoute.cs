@@ -3,7 +3,7 @@ using Google.Protobuf.Reflection;
 namespace Store.Client.WebConsole;
 
 /// <summary>What the console proxy does with a request. Only <see cref="ConsoleRouter"/> decides it.</summary>
-public abstract record ConsoleRoute
+public closed record ConsoleRoute
 {
     ConsoleRoute() { }
 

@@ -8,7 +8,7 @@ namespace Store.Raft.Messages;
 /// only the fields that it uses.
 /// </summary>
 /// <param name="Term">The sender's term. In a pre-vote, this is the term in which the sender would campaign.</param>
-public abstract record Message(NodeId From, NodeId To, Term Term)
+public closed record Message(NodeId From, NodeId To, Term Term)
 {
     /// <summary>
     /// Checks whether the recipient would vote for the sender. It is sent before the term is incremented, so that a

@@ -4,7 +4,7 @@ using Store.Protocol;
 namespace Store.Config;
 
 /// <summary>Represents the result of parsing the member's flags.</summary>
-public abstract record CommandLine
+public closed record CommandLine
 {
     CommandLine() { }
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Store.Discovery;
 
 /// <summary>Specifies how the members of a new cluster discover each other.</summary>
-public abstract record DiscoveryOptions
+public closed record DiscoveryOptions
 {
     DiscoveryOptions() { }
 
