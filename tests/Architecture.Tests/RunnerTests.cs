@@ -18,7 +18,7 @@ public sealed class RunnerTests : IDisposable
 
     [Theory]
     [InlineData("FailsOnlyTheFirstTime", "Failed: FaultySuite.Faults.FailsOnlyTheFirstTime")]
-    [InlineData("FailsWithAControlCharacter", "test methods have no result")]
+    [InlineData("FailsWithAControlCharacter", "Failed: FaultySuite.Faults.FailsWithAControlCharacter")]
     [InlineData("IsKilled", "test methods have no result")]
     [InlineData("ExitsSuccessfully", "test methods have no result")]
     [InlineData("IsSkipped", "NotExecuted: FaultySuite.Faults.IsSkipped")]

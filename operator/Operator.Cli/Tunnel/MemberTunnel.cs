@@ -56,7 +56,7 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
         catch (Exception error) when (error is SocketException or IOException or AuthenticationException)
         {
             socket.Dispose();
-            throw new PluginException($"cannot connect to member {member}: {error.Message}");
+            throw new PluginException($"cannot connect to member {member}: {error.GetBaseException().Message}");
         }
     }
 

@@ -127,8 +127,8 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             LogRejected(url, rejection);
             return $"TLS handshake with {url.Authority}: {rejection}";
         }
-        // A peer validates the client certificate after the handshake, when it can no longer send a TLS alert, so it
-        // closes the connection instead. The log message starts with the same text as etcd's message for this failure.
+        // With TLS 1.3, a peer validates the client certificate after this side has completed the handshake, and its
+        // alert can be lost when it closes the connection. The log message starts like etcd's for this failure.
         if (established is SslStream)
             return LogRejectedByPeer(
                 url,

@@ -110,11 +110,11 @@ function actionsOf(page) {
  * networks at any time. The main process, which watches the addresses, therefore gets an empty network namespace. Only
  * the utility processes, which send the requests, use the host's.
  */
-function launch() {
+async function launch() {
   const args = ['--no-sandbox', `--utility-cmd-prefix=nsenter --net=/proc/${process.pid}/ns/net`];
   return puppeteer.launch({
     executablePath: '/usr/bin/unshare',
-    args: ['--net', process.env.CHROMIUM ?? '/usr/bin/chromium', ...puppeteer.defaultArgs({ args })],
+    args: ['--net', process.env.CHROMIUM ?? '/usr/bin/chromium', ...(await puppeteer.defaultArgs({ args }))],
     ignoreDefaultArgs: true,
     pipe: true,
     timeout: 180000,

@@ -13,7 +13,7 @@ sealed partial record Guide(string Page)
         Chart = new("../../charts/store-cluster/README.md"),
         Runbooks = new("runbooks.md");
 
-    /// <summary>The command that reads a manifest without a kind, which is a part of the guides' StoreCluster.</summary>
+    /// <summary>Applies a manifest without a kind, which is a part of the guides' StoreCluster.</summary>
     public const string Patch = "kubectl patch storecluster orders --type merge --patch-file /dev/stdin";
 
     /// <summary>The page's code blocks and inline commands as shell scripts, in order and without duplicates.</summary>

@@ -39,7 +39,7 @@ public sealed partial class Suite(string executable, Selection selection, string
             "Detailed",
             .. options,
         ]);
-        // A control character in a test's message leaves the report empty.
+        // A suite that is killed leaves no report, or an empty one.
         List<TestOutcome> tests = new FileInfo(report) is { Exists: true, Length: > 0 }
             ? TestOutcome.ReadAll(XDocument.Load(report))
             : [];
