@@ -88,6 +88,7 @@ public static class RuleList
         new("Claims", ClaimRules.Identify) { RunsWhilePaused = true },
         // The volumes from before a restore are its fallback, so they are deleted only after Bootstrap has succeeded.
         new("RetiredVolumes", RestoreRules.Volumes),
+        new("FinishedCheck", SourceCheck.CleanUp),
         // Repair pods without waiting for a quorum. Rollback selects the template with which a stuck pod restarts.
         new("Rollback", Rollback.Start),
         new("RestartStuckPod", RestartRules.RestartStuckPod),

@@ -131,7 +131,7 @@ sealed class Caches
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
 
     public V1Pod? SourceCheckOf(StoreRestore restore) =>
-        Pods.Get(new(restore.Namespace(), SourceCheck.PodName(restore)));
+        Pods.Get(new(restore.Namespace(), SourceCheck.PodName(restore.Uid())));
 
     public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) => Tenants.All.Where(cluster.IsClusterOf);
 

@@ -90,6 +90,9 @@ sealed class Observer(
                     {
                         Approved = approved,
                         SourceCheck = approved is null ? null : caches.SourceCheckOf(approved),
+                        FinishedCheck = cluster.Status?.InPlaceRestore?.Uid is { } started
+                            ? caches.Pods.Get(new ObjectKey(key.Namespace, SourceCheck.PodName(started)))
+                            : null,
                         VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
                     }
                 )

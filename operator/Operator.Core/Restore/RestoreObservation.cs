@@ -16,6 +16,9 @@ public sealed record RestoreObservation
     /// <summary>The pod that checks the backups of <see cref="Approved"/>, if it exists.</summary>
     public V1Pod? SourceCheck { get; init; }
 
+    /// <summary>The pod that checked the backups of the restore that the status records, if it still exists.</summary>
+    public V1Pod? FinishedCheck { get; init; }
+
     /// <summary>
     /// The time of the last successful dry run for an additional PVC, or <c>null</c> if no dry run has succeeded.
     /// </summary>

@@ -11,7 +11,14 @@ namespace Operator.Core.Restore;
 /// </summary>
 public static class SourceCheck
 {
-    public static string PodName(StoreRestore restore) => $"restore-check-{restore.Uid()}";
+    public static string PodName(string restoreUid) => $"restore-check-{restoreUid}";
+
+    /// <summary>
+    /// Deletes the pod of the restore that has started. It would block the deletion of a backup volume, and keep any
+    /// injected sidecar running. The pod of a failed check stays for its log, until the StoreRestore is deleted.
+    /// </summary>
+    internal static Decision? CleanUp(Diagnosis diagnosis) =>
+        diagnosis.View.Restore.FinishedCheck is { Metadata.DeletionTimestamp: null } pod ? new Step.Delete(pod) : null;
 
     /// <summary>Returns why the check failed, or <c>null</c> if it has not failed.</summary>
     internal static string? Failure(V1Pod? pod) =>
@@ -60,7 +67,7 @@ public static class SourceCheck
         var container = spec.InitContainers.Single(IsRestore);
         container.Args = [.. container.Args, "--dry-run"];
         var annotation = KeyValuePair.Create(Annotations.Restore, restore.Name());
-        return CheckPod.Build(view, PodName(restore), restore, annotation, CheckPod.Spec(view, spec, container));
+        return CheckPod.Build(view, PodName(restore.Uid()), restore, annotation, CheckPod.Spec(view, spec, container));
     }
 
     static V1ContainerStateTerminated? Exit(V1Pod? pod) => CheckPod.StateOf(pod, ContainerNames.Restore)?.Terminated;

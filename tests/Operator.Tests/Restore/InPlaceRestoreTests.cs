@@ -385,13 +385,28 @@ public sealed class InPlaceRestoreTests
     }
 
     [Fact]
+    public void The_pod_that_checks_the_backups_is_deleted_after_the_restore_has_started()
+    {
+        using var simulation = new Simulation();
+        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
+        simulation.Restore("back", Confirmed);
+        simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
+        simulation.Run(TimeSpan.FromMinutes(1));
+        Assert.True(HasWrittenCheckPod(simulation));
+        Assert.Single(simulation.Table.List("pods"));
+    }
+
+    static bool HasWrittenCheckPod(Simulation simulation) =>
+        simulation.Writes.Writes.Any(write => $"{write}".Contains(SourceCheck.PodName(""), StringComparison.Ordinal));
+
+    [Fact]
     public void The_check_of_the_backups_can_be_skipped()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.Restore("back", Confirmed with { SkipSourceCheck = true });
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
-        Assert.Single(simulation.Table.List("pods"));
+        Assert.False(HasWrittenCheckPod(simulation));
     }
 
     public static TheoryData<string> Stages => ["started", "seed created", "seed running", "bootstrapped", "joining"];
