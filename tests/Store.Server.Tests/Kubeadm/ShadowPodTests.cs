@@ -156,6 +156,19 @@ public sealed class ShadowPodTests : IDisposable
         );
 
     [Fact]
+    public void Each_start_has_its_own_pod_ID_and_is_recognized_by_its_settings()
+    {
+        var built = Create();
+        var (first, second) = (built.WithUniqueId(), built.WithUniqueId());
+
+        Assert.NotEqual(first.Id, second.Id);
+        Assert.True(first.IsInstanceOf(built));
+        Assert.False(first.IsInstanceOf(Create($"--location={root}/backups")));
+        Assert.False(new ShadowPod($"{first.Text}# edited").IsInstanceOf(built));
+        Assert.False(new ShadowPod("kind: Pod").IsInstanceOf(built));
+    }
+
+    [Fact]
     public void A_paused_shadow_is_resumed_or_replaced_by_its_agent()
     {
         var (files, pod) = (new ShadowFiles(root), Create($"--location={root}/backups"));

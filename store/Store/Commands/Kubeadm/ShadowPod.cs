@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Store.Cli.Connections;
 using Store.Client;
 using Store.Commands.Migrate;
@@ -40,6 +41,20 @@ sealed class ShadowPod(string text)
             CertFile = FlagOf(Member, "shadow-cert"),
             KeyFile = FlagOf(Member, "shadow-key"),
         };
+
+    /// <summary>
+    /// Returns the same pod with a unique ID. The kubelet derives a static pod's UID from its manifest, so an identical
+    /// pod would inherit the status and the restart back-off of one that has just stopped.
+    /// </summary>
+    public ShadowPod WithUniqueId() =>
+        new(
+            text.Replace(Id, $"{Id}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}", StringComparison.Ordinal)
+        );
+
+    /// <summary>Returns whether this pod equals a newly built one, apart from <see cref="WithUniqueId"/>.</summary>
+    public bool IsInstanceOf(ShadowPod built) =>
+        Id.StartsWith(built.Id, StringComparison.Ordinal)
+        && text.Replace(Id, built.Id, StringComparison.Ordinal) == built.Text;
 
     /// <summary>The subdirectory makes it safe to delete the data, whichever directory the user has named.</summary>
     public static string DataDirectoryIn(string directory) => Path.Combine(directory, "shadow");

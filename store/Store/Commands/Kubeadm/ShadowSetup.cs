@@ -43,16 +43,15 @@ sealed class ShadowSetup
             progress.Step("key", $"generated {key}; keep a copy outside the cluster, because a restore needs it");
         }
         WarnAboutBackups(request.Agent);
-        var (previous, pod) = (files.Pod, ShadowPodBuilder.Build(etcd, request));
-        var isChanged = previous?.Text != pod.Text;
+        var (previous, built) = (files.Pod, ShadowPodBuilder.Build(etcd, request));
+        var isChanged = previous?.IsInstanceOf(built) is not true;
         var fallback = isChanged && previous is not null && await FollowsEtcdAsync(previous) ? previous : null;
         progress.Step(
             "start",
             isChanged ? $"starting the static pod {ShadowPod.Name}" : "the pod's settings are unchanged"
         );
         State = "etcd is unchanged, and the pod remains: run this command again, or `store kubeadm shadow remove`";
-        if (!isChanged)
-            await StopIfBackupsFailAsync(pod);
+        var pod = isChanged || await NeedsRestartAsync(built) ? built.WithUniqueId() : previous!;
         files.Write(pod);
         try
         {
@@ -78,7 +77,8 @@ sealed class ShadowSetup
             return;
         }
         progress.Step("stop", $"stopping the static pod {ShadowPod.Name}");
-        await StopAsync(files, data, progress);
+        files.Pause();
+        await progress.WaitAsync("the shadow to exit", () => Task.FromResult(!ShadowFiles.IsRunningOn(data)));
         ShadowFiles.DeleteData(data);
         files.Remove();
         progress.Step(
@@ -156,19 +156,13 @@ sealed class ShadowSetup
     }
 
     /// <summary>A pod keeps the files that it has mounted, even if they have been deleted and created again.</summary>
-    async Task StopIfBackupsFailAsync(ShadowPod pod)
+    async Task<bool> NeedsRestartAsync(ShadowPod pod)
     {
         using var health = new ShadowHealth(pod);
         if (!(await health.DescribeBackupsAsync()).NeedsAction)
-            return;
+            return false;
         progress.Step("restart", "restarting the pod, because its backups fail");
-        await StopAsync(files, pod.DataDirectory, progress);
-    }
-
-    static Task StopAsync(ShadowFiles files, string dataDirectory, StepReporter progress)
-    {
-        files.Pause();
-        return progress.WaitAsync("the shadow to exit", () => Task.FromResult(!ShadowFiles.IsRunningOn(dataDirectory)));
+        return true;
     }
 
     static async Task<bool> FollowsEtcdAsync(ShadowPod pod)
