@@ -54,6 +54,17 @@ public sealed class ConsoleTests
 
     [Fact]
     [Soak(Shard.Compatibility)]
+    public async Task Every_page_works_on_a_shadow()
+    {
+        await using var shadow = await LoopbackShadow.CreateAsync();
+        await shadow.StartAsync();
+        await shadow.PutAsync("/app/color", "blue");
+        await shadow.UntilCurrentAsync();
+        await BrowserStory.RunAsync("standby.js", shadow.Member.ClientUrl);
+    }
+
+    [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task The_overview_counts_the_writes_in_transactions()
     {
         await using var member = await MemberProcess.StartSingleAsync();

@@ -11,6 +11,9 @@ const PAGE = 100;
 /** The maximum number of recent deletions to read. */
 const DELETED = 10000;
 
+/** Reads this member's copy of the keys, because a standby rejects linearizable reads. */
+const readKeys = (request, signal) => call('kv/range', { ...request, serializable: true }, signal);
+
 /**
  * Yields the keys and directories directly under a prefix. After the first key of a directory, the scan skips to the
  * end of that directory, regardless of how many keys it contains.
@@ -33,7 +36,7 @@ function childOf(prefix, key) {
 async function* found(prefix, signal) {
   for (let next = prefix; ; ) {
     const request = { ...range(prefix), key: btoa(next || '\0'), limit: PAGE, keys_only: true };
-    const { kvs = [], more } = await call('kv/range', request, signal);
+    const { kvs = [], more } = await readKeys(request, signal);
     let child = {};
     for (const { key } of kvs) {
       child = childOf(prefix, atob(key));
@@ -68,7 +71,7 @@ async function* merge(existing, deleted) {
 }
 
 const Count = ({ prefix }) => {
-  const { value } = useQuery(signal => call('kv/range', { ...range(prefix), count_only: true }, signal), [prefix]);
+  const { value } = useQuery(signal => readKeys({ ...range(prefix), count_only: true }, signal), [prefix]);
   return html`<small>${value ? count(value.count) : ''}</small>`;
 };
 

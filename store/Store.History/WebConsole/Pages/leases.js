@@ -2,7 +2,7 @@ import { html } from './libraries.js';
 import { call } from './api.js';
 import { shown } from './bytes.js';
 import { count, plural } from './format.js';
-import { Card, Empty, Failure, Heading, Meter, Table } from './parts.js';
+import { Card, Empty, Failure, Heading, Meter, Notice, Table } from './parts.js';
 import { useQuery } from './query.js';
 
 const SHOWN = 200;
@@ -10,6 +10,8 @@ const SHOWN = 200;
 const KEYS_SHOWN = 5;
 
 async function read(signal) {
+  const { standby } = await call('history/health', {}, signal);
+  if (standby) return { source: standby.is_shadow ? 'etcd' : 'the primary' };
   const { leases = [] } = await call('lease/leases', {}, signal);
   const readLease = async ({ ID }) => ({ ID, ...(await call('lease/timetolive', { ID, keys: true }, signal)) });
   const first = await Promise.all(leases.slice(0, SHOWN).map(readLease));
@@ -30,6 +32,10 @@ export function Leases() {
   return html`
     <${Heading} title="Leases and locks" />
     <${Failure} error=${error} />
+    ${value?.source && html`
+      <${Notice}>
+        Leases are renewed and expire on ${value.source}. List them there with <code>etcdctl lease list</code>.
+      <//>`}
     ${value?.total === 0 && html`
       <${Card}><${Empty}>No leases exist. Leases are used for locks, elections and other keys that expire.<//><//>`}
     ${value?.total > 0 && html`
