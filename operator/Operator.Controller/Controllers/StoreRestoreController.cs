@@ -88,7 +88,7 @@ sealed class StoreRestoreController(
         )
         {
             RequestError = requestErrors.GetValueOrDefault(own)?.Message,
-            SourceCheck = caches.SourceCheckOf(entity),
+            SourceCheck = caches.SourceCheckOf(key, entity.Uid()),
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, context, now);

@@ -130,8 +130,8 @@ sealed class Caches
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
 
-    public V1Pod? SourceCheckOf(StoreRestore restore) =>
-        Pods.Get(new(restore.Namespace(), SourceCheck.PodName(restore.Uid())));
+    public V1Pod? SourceCheckOf(ObjectKey cluster, string? restoreUid) =>
+        restoreUid is null ? null : Pods.Get(new(cluster.Namespace, SourceCheck.PodName(restoreUid)));
 
     public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) => Tenants.All.Where(cluster.IsClusterOf);
 

@@ -89,10 +89,8 @@ sealed class Observer(
                     new RestoreObservation
                     {
                         Approved = approved,
-                        SourceCheck = approved is null ? null : caches.SourceCheckOf(approved),
-                        FinishedCheck = cluster.Status?.InPlaceRestore?.Uid is { } started
-                            ? caches.Pods.Get(new ObjectKey(key.Namespace, SourceCheck.PodName(started)))
-                            : null,
+                        SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
+                        FinishedCheck = caches.SourceCheckOf(key, cluster.Status?.InPlaceRestore?.Uid),
                         VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
                     }
                 )
