@@ -6,8 +6,6 @@ namespace Operator.Core.Bootstrap;
 /// <summary>The source of a restore, specified either in full or as a reference to a StoreBackup.</summary>
 public closed record RestoreSource
 {
-    RestoreSource() { }
-
     /// <summary>A source that is ready to be restored.</summary>
     /// <param name="Restore">
     /// The resolved spec, which has <see cref="RestoreSpec.From"/> and all other required fields instead of a

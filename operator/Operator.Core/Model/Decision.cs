@@ -5,8 +5,6 @@ namespace Operator.Core.Model;
 /// <summary>The result of a rule. A rule that has nothing to do returns null.</summary>
 public closed record Decision
 {
-    Decision() { }
-
     public sealed record Execute(Step Step) : Decision
     {
         /// <summary>

@@ -8,8 +8,6 @@ namespace Operator.Core.Model;
 /// </summary>
 public closed record VolumeNodeAffinity
 {
-    VolumeNodeAffinity() { }
-
     /// <summary>
     /// The volume is on a node that exists, or is not tied to any node. The node does not necessarily have capacity for
     /// the pod.

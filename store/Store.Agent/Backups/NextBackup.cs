@@ -46,8 +46,6 @@ public sealed record FullBackupRequest(string After, DateTimeOffset Since)
 /// <summary>Decides which backup is due.</summary>
 public closed record NextBackup
 {
-    NextBackup() { }
-
     public sealed record Nothing : NextBackup;
 
     public sealed record Full(string Reason) : NextBackup;

@@ -3,8 +3,6 @@ namespace Store.Agent.Catalog;
 /// <summary>The recovery point that a restore should reach.</summary>
 public closed record RecoveryTarget
 {
-    RecoveryTarget() { }
-
     /// <summary>The latest recovery point in the backups.</summary>
     public sealed record Latest : RecoveryTarget;
 

@@ -3,8 +3,6 @@ namespace Store.Agent.Targets;
 /// <summary>The location of a backup target and the settings for accessing it.</summary>
 public closed record LocationOptions
 {
-    LocationOptions() { }
-
     public sealed record LocalDirectory(string Path) : LocationOptions;
 
     /// <summary>The settings that all object storage services share.</summary>

@@ -5,8 +5,6 @@ namespace Store.Client.WebConsole;
 /// <summary>What the console proxy does with a request. Only <see cref="ConsoleRouter"/> decides it.</summary>
 public closed record ConsoleRoute
 {
-    ConsoleRoute() { }
-
     /// <summary>A static file. It contains no data, and must be served without the user's credentials.</summary>
     public sealed record Page(string Path) : ConsoleRoute;
 

@@ -6,8 +6,6 @@ namespace Store.Config;
 /// <summary>Represents the result of parsing the member's flags.</summary>
 public closed record CommandLine
 {
-    CommandLine() { }
-
     public sealed record Serve(ServerOptions Options) : CommandLine;
 
     /// <summary>Indicates that the user requested help.</summary>

@@ -5,8 +5,6 @@ namespace Store.Discovery;
 /// <summary>Specifies how the members of a new cluster discover each other.</summary>
 public closed record DiscoveryOptions
 {
-    DiscoveryOptions() { }
-
     /// <summary>Configures v3 discovery, which uses keys in another etcd cluster.</summary>
     public sealed record Service(
         ImmutableArray<Uri> Endpoints,
