@@ -12,6 +12,9 @@ static class ActivityFormat
     const int MaxResources = 6,
         MaxSelectors = 8;
 
+    const string LaterVersions =
+        "That revision lacks the last versions of some keys. To list them, run 'store history KEY --deleted'.";
+
     /// <summary>Prints the groups of a range, newest first.</summary>
     /// <param name="request">The first page. Its limit is the number of groups to print.</param>
     public static async Task<int> PrintAsync(HistoryInvocation run, ActivityRequest request)
@@ -45,11 +48,12 @@ static class ActivityFormat
         var resources = group.Resources.Select(each => $"{Total(each.Counts)} {each.Resource}").ToList();
         var types = string.Join(", ", resources.Take(MaxResources)) + (resources.Count > MaxResources ? ", ..." : "");
         var line =
-            $"{TimeFormat.Format(group.FirstTimeMs)}  {Subject(group)}: {(group.Truncated ? "at least " : "")}"
+            $"{TimeFormat.Format(group.LastTimeMs)}  {Subject(group)}: {(group.Truncated ? "at least " : "")}"
             + $"{Counts(group.Counts)}{(types.Length > 0 ? $" ({types})" : "")}";
         return group.Restorable > 0 || group.Terminating
             ? $"{line}\n  To undo: store restore {string.Join(' ', Selection(group, range))}"
                 + $" --at {group.RestoreRevision} --only-deleted"
+                + (group.HasLaterVersions ? $"\n  {LaterVersions}" : "")
             : line;
     }
 

@@ -117,17 +117,30 @@ sealed class ObjectSelection(
 
     async Task<PointInTime> BeforeDeletionAsync()
     {
-        var first = long.MaxValue;
+        Dictionary<KubernetesKey, Change> deletions = [];
         foreach (var key in filter.NamedObjects())
-            first = Math.Min(first, await DeletionRevisionAsync(key));
-        return new() { Revision = first - 1 };
+            deletions[key] = await DeletionAsync(key);
+        var revision = deletions.Values.Min(deletion => deletion.Position.Revision) - 1;
+        foreach (var (key, deletion) in deletions)
+            if (deletion.Before.ModRevision > revision && !await HadVersionAsync(key, deletion.Before.Value, revision))
+                throw new ConfigurationException(
+                    $"{ObjectText.Title(key)} was written after another selected object was deleted, so no point in"
+                        + " time has both; restore them one at a time"
+                );
+        return new() { Revision = revision };
     }
 
+    async Task<bool> HadVersionAsync(KubernetesKey key, ByteString version, long revision) =>
+        await history.AtAsync(key, revision) is { } stored
+        && KubernetesObject.Read(stored) is { } earlier
+        && KubernetesObject.Read(version) is { } later
+        && ServerManagedFields.AreEquivalent(key, earlier, later);
+
     /// <summary>
-    /// Returns the revision at which an object's latest deletion began. For an encrypted object it may be too late,
+    /// Returns the write with which an object's latest deletion began. For an encrypted object it may be too late,
     /// which <see cref="DeletionMarks"/> finds out.
     /// </summary>
-    async Task<long> DeletionRevisionAsync(KubernetesKey key)
+    async Task<Change> DeletionAsync(KubernetesKey key)
     {
         var current = await history.CurrentAsync(key);
         var isMarked =
@@ -148,7 +161,7 @@ sealed class ObjectSelection(
             ? throw new ConfigurationException(
                 $"{name} is encrypted, so the start of its deletion is unknown; use --at"
             )
-            : deletion.Position.Revision;
+            : deletion;
     }
 
     /// <summary>An unknown directory can be the prefix of another API server, so its values must confirm it.</summary>

@@ -20,7 +20,14 @@ sealed class PendingGroup(long lastTimeMs)
     /// <summary>The revision of the first change or cause.</summary>
     public long FirstRevision { get; set; } = long.MaxValue;
 
+    /// <summary>The highest <see cref="FoundChange.Written"/> of the changes.</summary>
+    public long Written { get; set; }
+
     public bool IsTruncated { get; set; }
+
+    /// <summary>Returns whether one revision has the deleted versions of this group and of another change.</summary>
+    public bool SharesRestorePoint(FoundChange change) =>
+        Math.Max(Written, change.Written) < Math.Min(FirstRevision, change.Start);
 }
 
 /// <summary>Divides changes into groups, newest first, and decides where the page ends.</summary>
@@ -39,7 +46,13 @@ sealed class ActivityPage(int limit)
     /// <summary>The factor by which a page may exceed its limit to complete deletions.</summary>
     const int MaxExtension = 5;
 
-    readonly Dictionary<(GroupType, ByteString, bool, string, long), PendingGroup> latest = [];
+    /// <summary>
+    /// The number of times that the deletions of one prefix or namespace are divided for their restore points. Without
+    /// a limit, a queue or a lock would fill the page with one group for each of its keys.
+    /// </summary>
+    public const int MaxDivisions = 8;
+
+    readonly Dictionary<(GroupType, ByteString, bool, string, long), (PendingGroup Group, int Divisions)> latest = [];
     readonly Dictionary<(ByteString Prefix, Deletion Deletion), PendingGroup> byCause = [];
 
     /// <summary>The page cannot end until it has passed this revision and this time.</summary>
@@ -91,7 +104,8 @@ sealed class ActivityPage(int limit)
         group.Changes.Add(change);
         group.FirstTimeMs = timeMs;
         group.Causes = (Math.Min(group.Causes.FirstMs, causeMs), Math.Max(group.Causes.LastMs, causeMs));
-        group.FirstRevision = Math.Min(group.FirstRevision, deletion?.First ?? change.Revision);
+        group.FirstRevision = Math.Min(group.FirstRevision, change.Start);
+        group.Written = Math.Max(group.Written, change.Written);
         if (deletion is not null)
         {
             byCause[(prefix, deletion)] = group;
@@ -103,7 +117,8 @@ sealed class ActivityPage(int limit)
 
     /// <summary>
     /// Deletions in quick succession share a group, because one command, such as helm uninstall, made them. That of a
-    /// Namespace or CRD, and one that is still pending, are important enough to be listed by name.
+    /// Namespace or CRD, and one that is still pending, are important enough to be listed by name. A group is undone by
+    /// restoring one revision, so it must not begin before a version that it deleted was written.
     /// </summary>
     PendingGroup GroupFor(FoundChange change, long timeMs, long causeMs)
     {
@@ -112,9 +127,12 @@ sealed class ActivityPage(int limit)
             ? change.Deletion.First
             : 0;
         var id = (change.Type, directory.Prefix, directory.Resource is null, change.Namespace, alone);
-        if (!latest.TryGetValue(id, out var group) || !Continues(group.Causes, causeMs))
-            Groups.Add(group = latest[id] = new(timeMs));
-        return group;
+        var continues = latest.TryGetValue(id, out var last) && Continues(last.Group.Causes, causeMs);
+        if (continues && (last.Divisions == MaxDivisions || last.Group.SharesRestorePoint(change)))
+            return last.Group;
+        Groups.Add(new(timeMs));
+        latest[id] = (Groups[^1], last.Divisions + (continues ? 1 : 0));
+        return Groups[^1];
     }
 
     static bool Continues((long FirstMs, long LastMs) period, long timeMs) =>

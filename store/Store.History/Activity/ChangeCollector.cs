@@ -34,6 +34,17 @@ readonly record struct FoundChange(
 {
     public long Revision => Key.History.RevisionAt(Index);
 
+    /// <summary>The revision of the change, or at which the deletion that it is part of began.</summary>
+    public long Start => Deletion?.First ?? Revision;
+
+    /// <summary>
+    /// The earliest revision that has the version whose deletion this change is part of, or 0 if none is missed.
+    /// </summary>
+    public long Written =>
+        Type != GroupType.Deletions || (Deletion?.Resource ?? Key.Directory.Resource) is { IsDeletedRoutinely: true }
+            ? 0
+            : Deletion?.Written ?? (Index > 0 ? Key.History.RevisionAt(Index - 1) : 0);
+
     /// <summary>The namespace in which the change is listed.</summary>
     public string Namespace => Deletion?.Namespace ?? Key.Namespace;
 

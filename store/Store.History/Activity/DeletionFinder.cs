@@ -13,6 +13,9 @@ namespace Store.History.Activity;
 /// <param name="Namespace">The namespace that contains the object, or that the object is.</param>
 sealed record Deletion(long First, long Last, bool IsPartial, string Namespace, KubernetesResource Resource)
 {
+    /// <summary>The revision of the version that was deleted, or 0 if it is unknown.</summary>
+    public long Written { get; init; }
+
     public bool IsOfNamespace => Resource.Directory == "namespaces";
 
     public bool IsTerminating => Last == long.MaxValue;
@@ -80,7 +83,12 @@ sealed class DeletionFinder(HistoryReader reader, KeySpan readable, long after)
                 first--;
             var start = history.RevisionAt(first);
             var end = isDeleted ? history.RevisionAt(last) : long.MaxValue;
-            found.Add(new(Math.Max(start, oldest + 1), end, start <= oldest, namespaceName, resource));
+            found.Add(
+                new(Math.Max(start, oldest + 1), end, start <= oldest, namespaceName, resource)
+                {
+                    Written = first > 0 ? history.RevisionAt(first - 1) : 0,
+                }
+            );
         }
         return [.. found];
     }

@@ -29,6 +29,7 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
             change
                 is { Type: GroupType.Deletions, IsCause: true }
                     or { Type: GroupType.Deletions, Deletion: null, Key.Directory.Resource: not null }
+            && (change.Key.History.ExistedAt(restoreRevision) || change.Deletion is { IsPartial: true })
         );
         var summary = new ChangeGroup
         {
@@ -46,6 +47,7 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
             Truncated = group.IsTruncated || keys.Exists(change => change.Deletion is { IsPartial: true }),
             Terminating = keys.Exists(change => change.Deletion is { IsTerminating: true }),
             CreatedThenChanged = keys.Count(change => IsCreatedThenChanged(change, restoreRevision)),
+            HasLaterVersions = group.Written > restoreRevision,
         };
         var isUndone = keys.Exists(change =>
             change is { IsCause: true, Key.History.Exists: true } && change.Key.History.IsDeletion(change.Index)

@@ -45,6 +45,33 @@ public sealed class EverydayUndoTests(UndoCluster cluster) : IClassFixture<UndoC
         await UpgradeAsync(helm, price: 3);
     }
 
+    [Fact]
+    public async Task Objects_that_were_written_between_deletions_return_as_they_were_deleted()
+    {
+        await cluster.RunAsync(
+            """
+            kubectl create namespace between
+            for name in first edited; do kubectl -n between create configmap $name --from-literal=k=old; done
+            kubectl -n between delete configmap first
+            kubectl -n between patch configmap edited -p '{"data": {"k": "new"}}'
+            kubectl -n between delete configmap edited
+            kubectl -n between create configmap late --from-literal=k=late
+            kubectl -n between delete configmap late
+            """
+        );
+
+        foreach (var name in (string[])["edited", "late"])
+            Assert.Empty(await cluster.RestoreAsync($"-n between --resource cm/first,cm/{name} --yes", exitCode: 1));
+        var summary = await cluster.RunAsync("store history -n between --deleted");
+        foreach (var command in summary.Split("To undo: store restore ").Skip(1))
+            await cluster.RestoreAsync($"{command.Split('\n')[0]} --yes");
+
+        Assert.Equal(
+            "old new late",
+            await cluster.RunAsync("kubectl -n between get cm first edited late -o jsonpath={.items[*].data.k}")
+        );
+    }
+
     /// <summary>Without --only-deleted, the plan keeps its revision, as it does in the console.</summary>
     [Fact]
     public async Task A_record_is_never_restored_in_the_middle_of_its_uninstall()

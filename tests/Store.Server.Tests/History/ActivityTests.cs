@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Store.History.Activity;
 using Store.History.Service;
 using Store.Protocol.History;
 using Store.State.Auth;
@@ -69,6 +70,46 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
 
         Assert.Equal((2, 1), (group.Counts.Created, group.CreatedThenChanged));
         Assert.Equal([false, true], group.Members.Select(each => each.CreatedThenChanged));
+    }
+
+    [Theory]
+    [InlineData("objects", "/a/configmaps/shop/")]
+    [InlineData("keys", "/a/plain/")]
+    public async Task Each_group_of_deletions_restores_the_versions_that_were_deleted(string name, string directory)
+    {
+        var tenant = await member.Cluster.CreateTenantAsync($"versions-of-{name}");
+        await tenant.PutManyAsync([directory + "a", directory + "b", directory + "edited"], ConfigMap);
+        var first = await tenant.RemoveAsync(directory + "a");
+        await tenant.RemoveAsync(directory + "b");
+        var edit = await tenant.PutAsync(directory + "edited", Json("v1", "ConfigMap", "\"data\":{}"));
+        await tenant.RemoveAsync(directory + "edited");
+        var creation = await tenant.PutAsync(directory + "new", ConfigMap);
+        await tenant.RemoveAsync(directory + "new");
+
+        var groups = (await ActivityAsync(tenant, "/a/", new() { DeletionsOnly = true })).Groups;
+
+        Assert.Equal(
+            [(creation, 1, false), (edit, 1, false), (first - 1, 2L, false)],
+            groups.Select(group => (group.RestoreRevision, group.Restorable, group.HasLaterVersions))
+        );
+    }
+
+    [Fact]
+    public async Task The_deletions_of_a_queue_do_not_fill_the_page_and_its_last_group_names_only_what_it_restores()
+    {
+        for (var i = 0; i < 3 * ActivityPage.MaxDivisions; i++)
+        {
+            await Root.PutAsync($"/queue/configmaps/jobs/{i}", ConfigMap);
+            await Root.RemoveAsync($"/queue/configmaps/jobs/{i}");
+        }
+
+        var groups = (await ActivityAsync(Root, "/queue/", new() { DeletionsOnly = true })).Groups;
+
+        Assert.Equal(ActivityPage.MaxDivisions + 1, groups.Count);
+        Assert.Equal([groups[^1]], groups.Where(group => group.HasLaterVersions));
+        Assert.Equal("0", Assert.Single(groups[^1].Causes).Name);
+        var (_, output, _) = await member.RunAsync("history", "/queue/", "--summary", "--deleted");
+        Assert.Single(output.Split('\n'), line => line.Contains("last versions", StringComparison.Ordinal));
     }
 
     [Fact]

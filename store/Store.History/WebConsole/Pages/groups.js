@@ -64,6 +64,7 @@ function detailsOf(group) {
     total(counts) > 1 && kinds.join(', '),
     time(group.first_time_ms) && time(group.first_time_ms) !== time(group.last_time_ms)
       && `since ${time(group.first_time_ms)}`,
+    group.has_later_versions && 'A restore omits what was written between these deletions',
   ].filter(part => part).join(' \u00b7 ')
     || (last - before > 1 ? `Up to revision ${count(last)}` : `Revision ${count(last)}`);
 }
