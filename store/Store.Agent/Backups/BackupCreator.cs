@@ -159,7 +159,10 @@ public sealed class BackupCreator(
                 .. head.EarlierPoints.Select(each =>
                     PointOf(each.Revision, each.TimeMs, each.ClockEra, each.ClockOffsetMs)
                 ),
-                PointOf(head.Revision, head.TimeMs, head.ClockEra, head.ClockOffsetMs),
+                PointOf(head.Revision, head.TimeMs, head.ClockEra, head.ClockOffsetMs) with
+                {
+                    LagMs = head.HasLagMs ? head.LagMs : null,
+                },
             ],
             PlainBytes = head.SizeBytes,
             Parts = [],

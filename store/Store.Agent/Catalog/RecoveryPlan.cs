@@ -13,10 +13,10 @@ namespace Store.Agent.Catalog;
 public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
 {
     /// <summary>
-    /// The best known estimate of the time at which the restored revision was the latest revision. For a revision
-    /// between two recovery points, this is the time of the earlier point.
+    /// The recovery point of the restored revision. For a revision between two points, this is the earlier one, and for
+    /// a revision before the first point, a later one.
     /// </summary>
-    public DateTimeOffset RecoveryTime
+    public RecoveryPoint Point
     {
         get =>
             field != default
@@ -24,11 +24,13 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
                 : Chain
                     .SelectMany(backup => backup.Points)
                     .Where(point => point.Revision <= Until)
-                    .Select(point => point.Time)
-                    .DefaultIfEmpty(Chain[^1].Time)
-                    .Max();
+                    .DefaultIfEmpty(Chain[^1].Points[^1])
+                    .MaxBy(point => point.Time);
         private init;
     }
+
+    /// <summary>The best known estimate of the time at which the restored revision was the latest revision.</summary>
+    public DateTimeOffset RecoveryTime => Point.Time;
 
     /// <summary>
     /// Finds the plan for a recovery target among the backups of one cluster. If no plan exists, returns <c>null</c>
@@ -140,7 +142,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
                 AtRevisionInHistory(histories[each.Backup.History], each.Point.Revision) is { } chain
                     ? chain with
                     {
-                        RecoveryTime = each.Point.Time,
+                        Point = each.Point,
                     }
                     : null
             )

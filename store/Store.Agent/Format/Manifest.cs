@@ -14,7 +14,7 @@ public enum BackupKind
 
 /// <summary>
 /// A revision and a time at which it was the latest revision. The revision includes every write that was acknowledged
-/// before that time.
+/// before <see cref="CompleteTime"/>, and none that was made after the time.
 /// </summary>
 public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
 {
@@ -25,6 +25,12 @@ public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
     /// <summary>See <see cref="State.Time.TimedRevision.OffsetMs"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long OffsetMs { get; init; }
+
+    /// <summary>The replication lag at that time, or <c>null</c> if the cluster was not a standby.</summary>
+    public long? LagMs { get; init; }
+
+    /// <summary>The time before which the revision has all writes. For a standby, they are its source's.</summary>
+    public DateTimeOffset CompleteTime => Time.AddMilliseconds(-LagMs ?? 0);
 }
 
 /// <summary>One stored object of a backup.</summary>

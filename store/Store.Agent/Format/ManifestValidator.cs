@@ -54,7 +54,9 @@ static partial class ManifestValidator
     /// up cannot overflow.
     /// </summary>
     static bool IsValidPoint(RecoveryPoint point) =>
-        point.Time.UtcDateTime.Year is >= 1970 and < 9000 && point.OffsetMs is > -(1L << 48) and < 1L << 48;
+        point.Time.UtcDateTime.Year is >= 1970 and < 9000
+        && point.OffsetMs is > -(1L << 48) and < 1L << 48
+        && (point.LagMs is not { } lagMs || (lagMs >= 0 && lagMs <= point.Time.ToUnixTimeMilliseconds()));
 
     static bool IsValidPart(Part? part) =>
         part

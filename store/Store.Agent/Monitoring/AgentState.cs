@@ -52,11 +52,12 @@ sealed class AgentState
     {
         var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
-        // If nothing was written since the last backup, that backup still represents the current state.
+        // If nothing was written since the last backup, that backup still represents the current state. That does not
+        // hold for a standby, whose state also stops changing when it has lost its source.
         var to =
-            end is null ? default(DateTimeOffset?)
-            : member.HasLeader && !NextBackup.HasChanged(member, end) ? now
-            : end.Time < now ? end.Time
+            end?.Points[^1] is not { } point ? default(DateTimeOffset?)
+            : point.LagMs is null && member.HasLeader && !NextBackup.HasChanged(member, end) ? now
+            : point.CompleteTime < now ? point.CompleteTime
             : now;
         var windows = RecoveryWindow.FindAll(BackupTimeline.WithCorrectedTimes(content.Backups, now));
         var ambiguous = AmbiguousPeriod.FindAll(content.Backups, now);

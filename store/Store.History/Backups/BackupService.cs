@@ -40,6 +40,8 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         var buckets = EtcdBackend.Buckets(view, request.Full ? Revision.None : after);
         using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
         var head = CreateHeader(view, layout, now);
+        if (view.View.Replication.Cluster is { Link.Stage: Protocol.Replication.LinkStage.Following } link)
+            head.LagMs = link.LagMs(now.TimeMs);
         if (request.WithHash)
             head.KvHash = await Task.Run(view.HashKv, call.Aborted);
         if (error == StoreError.None)

@@ -89,6 +89,39 @@ public sealed class ShadowBackupTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task The_recovery_window_ends_when_the_shadow_loses_etcd()
+    {
+        await using var shadow = await LoopbackShadow.CreateAsync();
+        await shadow.StartAsync();
+        var last = await shadow.PutAsync("before the outage");
+        await shadow.UntilCurrentAsync();
+        shadow.Etcd[0].Kill();
+        var lost = DateTimeOffset.UtcNow;
+        await shadow.UntilProblemAsync(ProblemReason.SourceUnreachable);
+
+        await using var agent = StartAgent(shadow);
+        await agent.WaitForRevisionAsync(last, Token);
+
+        Assert.InRange(await RecoverableToAsync(), lost.AddMinutes(-1), lost);
+        Assert.Contains("standby or shadow last had", Export("latest.db"));
+        Assert.Contains($"revision {last - 1}, which was written before", Export("earlier.db", $"--at={last - 1}"));
+
+        shadow.StartEtcd(shadow.Etcd[0]);
+        await shadow.Etcd.WaitUntilReadyAsync(Token);
+        await agent.WaitForRevisionAsync(await shadow.PutAsync("after the outage"), Token);
+        Assert.InRange(await RecoverableToAsync(), lost, DateTimeOffset.UtcNow);
+
+        async Task<DateTimeOffset> RecoverableToAsync() =>
+            (await agent.StatusAsync(Token)).GetProperty("recoverableTo").GetDateTimeOffset();
+
+        string Export(string name, params string[] flags)
+        {
+            string[] command = ["snapshot", "export", Path.Combine(directory.FullName, name)];
+            return Shell.Run(Binaries.Store, [.. command, $"--location={Location}", .. flags]).Succeeded().Output;
+        }
+    }
+
     public void Dispose() => directory.Delete(recursive: true);
 
     AgentUnderTest StartAgent(LoopbackShadow shadow) =>

@@ -45,7 +45,7 @@ static class BackupSetsCommand
         using var target = ObjectStoreOptions.Read(parsed, Location.Name, location).Open();
         var content = await new BackupCatalog(target, key).ReadAsync("", CancellationToken.None);
         if (content is { Backups: [], Unusable: [var first, ..] })
-            throw new BackupException(first.Failure, $"all backups are unusable; first error: {first.Message}");
+            throw new BackupException(first.Failure, $"no backup can be read: {first.Message}");
         var sets = BackupSet.FindAll(content);
         if (isJson)
             Console.WriteLine(new JsonArray([.. sets.Select(set => Json(set, key))]).ToJsonString());

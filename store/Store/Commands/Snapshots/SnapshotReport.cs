@@ -72,7 +72,19 @@ static class SnapshotReport
 
     public static string Describe(RecoveryPlan plan) =>
         $"applied full backup {plan.Chain[0].Id} and {plan.Chain.Count - 1} incremental backups; the recovery point is"
-        + $" {plan.RecoveryTime.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
+        + $" {DescribePoint(plan)}";
+
+    static string DescribePoint(RecoveryPlan plan)
+    {
+        var point = plan.Point;
+        return point.Revision < plan.Until
+                ? $"revision {plan.Until}, which was written after {Format(point.CompleteTime)}"
+            : point.Revision > plan.Until ? $"revision {plan.Until}, which was written before {Format(point.Time)}"
+            : point.LagMs is null ? Format(point.Time)
+            : $"{Format(point.CompleteTime)}, when the standby or shadow last had all writes of its source";
+
+        static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
+    }
 
     /// <summary>Returns the number of restored tenants, and a line for each kind that needs attention.</summary>
     public static IEnumerable<string> DescribeTenants(RestoredState restored)
@@ -148,7 +160,7 @@ static class SnapshotReport
             (json["backup"], json["incrementals"], json["backupTime"]) = (
                 plan.Chain[0].Id,
                 plan.Chain.Count - 1,
-                plan.RecoveryTime
+                plan.Point.CompleteTime
             );
         return json.ToJsonString();
     }
