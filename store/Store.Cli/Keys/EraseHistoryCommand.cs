@@ -45,10 +45,16 @@ static class EraseHistoryCommand
         var history = revision == 0 ? "history" : $"history before revision {revision}";
         if (!run.Confirm($"All keys of all tenants are compacted, and their {history} is lost. Continue?"))
             return run.Decline();
+        var status = await new LinkClient(run, tenant: "").EraseHistoryAsync(revision);
+        // Next to a shadow, etcdctl usually connects to etcd, which a defragmentation would stall.
+        var isShadow = status.Cluster is { Link.IsShadow: true };
+        var members = isShadow ? $"--endpoints {run.Connection.Member.Options.Endpoint.OriginalString}" : "--cluster";
         return run.Report(
-            await new LinkClient(run, tenant: "").EraseHistoryAsync(revision),
-            $"Erased the {history}. To remove it from the database files, run 'etcdctl defrag --cluster'.",
-            "Defragment each standby too, once it has caught up.",
+            status,
+            $"Erased the {history}. To remove it from the database files, run 'etcdctl defrag {members}'.",
+            isShadow
+                ? "etcd keeps its own history until it is compacted and defragmented."
+                : "Defragment each standby too, once it has caught up.",
             "Backups, snapshots and the WAL still contain earlier values."
         );
     }

@@ -46,7 +46,12 @@ public static class HistoryCommands
         command.SetAction(parsed =>
         {
             var keys = new KeySelection(NameOf(parsed, command, when), parsed.GetValue(Prefix));
-            return ClientCommand.RunAsync(parsed, connection => run(new HistoryInvocation(parsed, connection, keys)));
+            return ClientCommand.RunAsync(parsed, async connection =>
+            {
+                var invocation = new HistoryInvocation(parsed, connection, keys);
+                await LagWarning.PrintAsync(invocation);
+                return await run(invocation);
+            });
         });
         return command;
     }

@@ -6,6 +6,7 @@ using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
 using Store.Rpc.Calls;
 using Store.Rpc.Security;
 using Store.Rpc.Wire;
@@ -81,6 +82,7 @@ public sealed class RestoreWriter(
         RestoreMode mode
     )
     {
+        RequirePrimary();
         while (await context.ScanAsync(plan.Advance)) { }
         response.Totals = plan.Totals;
         RequireAllowed(plan.WritesKubernetesObjects && !mode.IsRaw, plan.IsOutdated);
@@ -113,6 +115,7 @@ public sealed class RestoreWriter(
         RestoreMode mode
     )
     {
+        RequirePrimary();
         var all = await CollectAsync(context, changes, plan.PlannedRevision, mode.IsRaw);
         if (mode.ChecksOnly)
             all.Clear();
@@ -178,6 +181,20 @@ public sealed class RestoreWriter(
         context.Call.Stream?.ThrowIfRevoked();
         var result = await node.ProposeAsync(command, context.Call, identity);
         return result.Failed ? throw new RpcException(result.Status) : (TResponse)result.Message!;
+    }
+
+    /// <summary>The state machine rejects the write too, but only after the user has confirmed the plan.</summary>
+    void RequirePrimary()
+    {
+        var replication = node.View.Replication;
+        if (replication.Cluster is { IsShadow: true, Link.Stage: LinkStage.Following })
+            throw StatusMapping.ToException(
+                StatusCode.FailedPrecondition,
+                "a shadow restores only Kubernetes objects, because it writes no keys to etcd; read an old value with"
+                    + " 'store show KEY --at WHEN', and write it to etcd with 'etcdctl put'"
+            );
+        if (replication.Role == ClusterRole.Standby)
+            throw StatusMapping.ToException(StoreError.NotPrimary);
     }
 
     static void RequireAllowed(bool bypassesApiServer, bool isOutdated)

@@ -368,7 +368,8 @@ public static class StatusMapping
             StoreError.NotPrimary,
             EtcdStatus(
                 StatusCode.Unavailable,
-                "this cluster is a standby: send writes and linearizable reads to the primary"
+                "this cluster is a standby: it serves serializable reads (--consistency=s), so send writes and"
+                    + " linearizable reads to the primary"
             )
         },
         {

@@ -59,6 +59,10 @@ public sealed class ConsoleTests
         await using var shadow = await LoopbackShadow.CreateAsync();
         await shadow.StartAsync();
         await shadow.PutAsync("/app/color", "blue");
+        await new KV.KVClient(shadow.Etcd[0].Channel).DeleteRangeAsync(
+            new() { Key = Text("first") },
+            cancellationToken: Token
+        );
         await shadow.UntilCurrentAsync();
         await BrowserStory.RunAsync("standby.js", shadow.Member.ClientUrl);
     }

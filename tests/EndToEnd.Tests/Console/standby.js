@@ -30,6 +30,12 @@ run(async ({ page, audit, click, go, shows }) => {
   await click('/app/ 1');
   await click('color');
   await shows('blue');
+  await shows('A shadow writes no keys');
   await audit('standby-keys');
+
+  await go('overview/');
+  await click('Restore', '.action');
+  await page.waitForSelector('dialog ::-p-text(A shadow writes no keys)');
+  assert.equal(await page.$('dialog .actions .main'), null);
   assert.deepEqual(rejected, []);
 });

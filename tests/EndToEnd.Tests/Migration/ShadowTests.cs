@@ -49,8 +49,32 @@ public sealed class ShadowTests
         Assert.Contains("first", (await shadow.RunAsync("history first --deleted")).Succeeded().Output);
         var write = await Assert.ThrowsAsync<RpcException>(() => PutAsync(shadow.Member));
         Assert.Equal(StatusCode.Unavailable, write.StatusCode);
-        (await shadow.RunAsync("erase-history --yes")).Succeeded();
+        Assert.Contains(shadow.Member.ClientUrl, (await shadow.RunAsync("erase-history --yes")).Succeeded().Output);
         Assert.Equal(status.Header.Revision, (await ReadAsync(shadow.Etcd[0], compacted)).Header.Revision);
+    }
+
+    [Fact]
+    public async Task The_history_commands_reject_a_restore_of_keys_before_its_plan_and_warn_when_etcd_is_lost()
+    {
+        await using var shadow = await CreateAsync();
+        await shadow.StartAsync();
+        var before = await shadow.PutAsync("key", "old");
+        await shadow.PutAsync("key", "new");
+        await shadow.UntilCurrentAsync();
+
+        foreach (var line in (string[])[$"restore key --at {before} --yes", $"revert {before + 1} --yes"])
+        {
+            var rejected = await shadow.RunAsync(line);
+            Assert.Equal((1, ""), (rejected.ExitCode, rejected.Output));
+            Assert.Contains("store show", rejected.Error);
+        }
+        Assert.Equal("", (await shadow.RunAsync($"show key --at {before}")).Succeeded().Error);
+
+        shadow.Etcd[0].Kill();
+        await shadow.UntilProblemAsync(ProblemReason.SourceUnreachable);
+        var shown = (await shadow.RunAsync($"show key --at {before}")).Succeeded();
+        Assert.Equal("old", shown.Output.Trim());
+        Assert.Contains("store standby status", shown.Error);
     }
 
     [Fact]

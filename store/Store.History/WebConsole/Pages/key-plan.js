@@ -6,6 +6,7 @@ import { Change } from './change.js';
 import { count, plural } from './format.js';
 import { Dialog, Failure, Loading, Notice, link } from './parts.js';
 import { useQuery } from './query.js';
+import { ReadOnly, useStandby } from './standby.js';
 
 const SHOWN = 200;
 
@@ -79,6 +80,7 @@ export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, o
   const [state, setState] = useState({ written: [] });
   const dryRuns = requests.map(request => ({ ...request, dry_run: true, yaml: true }));
   const plan = useQuery(signal => sendRequests(path, dryRuns, signal), []);
+  const standby = useStandby();
   const { totals = {}, changes = [], hasObjects } = plan.value ?? {};
   const isEmpty = !['recreated', 'changed', 'deleted'].some(name => totals[name]);
 
@@ -112,6 +114,7 @@ export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, o
       ${state.note && html`<${Notice} level="warning">${state.note}<//>`}
       ${plan.busy ? html`<${Loading}>Computing the plan<//>`
         : hasObjects ? html`<${ObjectsNotice} />`
+        : standby ? html`<${ReadOnly} standby=${standby} />`
         : plan.value && html`<${Plan} ...${plan.value} onRevert=${onRevert} />`}
       ${below && changes.some(change => !rangeContains(below.fields, atob(change.key))) && html`
         <${Notice} level="warning">
@@ -123,7 +126,7 @@ export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, o
       </div>
       <div class="actions">
         <button type="button" onClick=${onClose}>Cancel</button>
-        ${!hasObjects && html`
+        ${!hasObjects && !standby && html`
           <button type="button" class="main" disabled=${isBlocked} onClick=${write}>Apply changes</button>`}
       </div>
     <//>`;

@@ -4,14 +4,15 @@ import { shown } from './bytes.js';
 import { count, plural } from './format.js';
 import { Card, Empty, Failure, Heading, Meter, Notice, Table } from './parts.js';
 import { useQuery } from './query.js';
+import { readStandby, sourceOf } from './standby.js';
 
 const SHOWN = 200;
 /** An API server attaches up to a thousand Events to one lease. */
 const KEYS_SHOWN = 5;
 
 async function read(signal) {
-  const { standby } = await call('history/health', {}, signal);
-  if (standby) return { source: standby.is_shadow ? 'etcd' : 'the primary' };
+  const standby = await readStandby(signal);
+  if (standby) return { source: sourceOf(standby) };
   const { leases = [] } = await call('lease/leases', {}, signal);
   const readLease = async ({ ID }) => ({ ID, ...(await call('lease/timetolive', { ID, keys: true }, signal)) });
   const first = await Promise.all(leases.slice(0, SHOWN).map(readLease));

@@ -6,6 +6,7 @@ import { Diff } from './diff.js';
 import { count, readable, size, time } from './format.js';
 import { Disclosure, Failure, Loading, Notice } from './parts.js';
 import { useQuery } from './query.js';
+import { ReadOnly, useStandby } from './standby.js';
 import { useUndo } from './undo.js';
 
 /** Reads a key and its last change. Unlike kv/range, these requests decode Kubernetes objects and mask Secrets. */
@@ -72,6 +73,7 @@ export function Value({ name, proxy, onChanged }) {
   const { value, error, busy, reload } = useQuery(signal => read(name, reveal, signal), [name, reveal]);
   const readAgain = () => (setState({}), reload(), onChanged());
   const undo = useUndo(proxy, readAgain);
+  const standby = useStandby();
   const { found, last, masked, kubernetes, isRevealed } = value ?? {};
   const { text, raw } = readable(found?.value);
 
@@ -109,7 +111,8 @@ export function Value({ name, proxy, onChanged }) {
       ${draft !== null ? html`<${Editor} stored=${raw} draft=${draft} onInput=${setDraft} onSave=${save} />` : html`
         ${last?.kubernetes && last.kind === 'CHANGED' && html`<${LastChange} last=${last} undo=${undo} />`}
         <pre class="value" tabindex="0">${text}</pre>
-        ${isReadOnly ? html`<p class="faint">This is a Kubernetes object. Use kubectl to change it.</p>` : html`
+        ${isReadOnly ? html`<p class="faint">This is a Kubernetes object. Use kubectl to change it.</p>`
+          : standby ? html`<${ReadOnly} standby=${standby} />` : html`
           <div class="actions">
             <button type="button" disabled=${raw === undefined || busy}
               onClick=${() => setDraft(raw.replace(/\r\n/g, '\n'))}>Edit</button>
