@@ -16,6 +16,8 @@ theme:
     - search.highlight
 extra_css: [site.css]
 extra:
+  # The logo would link to the site's directory, which a browser lists if the site is opened as files.
+  homepage: index.html
   # Without a local copy, the offline plugin loads this script from a CDN.
   polyfills: [iframe-worker/shim.js]
 
