@@ -18,5 +18,10 @@ public sealed class ClientException(string message, Exception? inner = null)
 
     /// <summary>Describes a failed call.</summary>
     public static ClientException From(RpcException failure) =>
-        new($"the member returned an error: {failure.Status.Detail} ({failure.StatusCode})", failure);
+        new(
+            failure.Status is { StatusCode: StatusCode.DeadlineExceeded, Detail: "" }
+                ? $"the member did not respond in time ({failure.StatusCode})"
+                : $"the member returned an error: {failure.Status.Detail} ({failure.StatusCode})",
+            failure
+        );
 }

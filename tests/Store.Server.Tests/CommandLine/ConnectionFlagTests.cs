@@ -67,6 +67,7 @@ public sealed class ConnectionFlagTests : IDisposable
         using var client = new MemberClient(Read("--command-timeout=100ms"));
         var failure = await Assert.ThrowsAsync<ClientException>(() => CallAsync(client, TimeSpan.FromHours(1)));
         Assert.Equal(StatusCode.DeadlineExceeded, failure.Code);
+        Assert.Contains("in time", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
