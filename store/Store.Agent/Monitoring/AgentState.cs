@@ -52,13 +52,15 @@ sealed class AgentState
     {
         var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
-        // If nothing was written since the last backup, that backup still represents the current state. That does not
-        // hold for a standby, whose state also stops changing when it has lost its source.
-        var to =
-            end?.Points[^1] is not { } point ? default(DateTimeOffset?)
-            : point.LagMs is null && member.HasLeader && !NextBackup.HasChanged(member, end) ? now
-            : point.CompleteTime < now ? point.CompleteTime
+        // If nothing was written since the last backup, that backup still represents the member's state.
+        var backedUp =
+            end is null ? default(DateTimeOffset?)
+            : member.HasLeader && !NextBackup.HasChanged(member, end) ? now
+            : end.Time < now ? end.Time
             : now;
+        // The state of a standby also stops changing when it has lost its source.
+        var to =
+            end?.Points[^1] is { LagMs: not null } point && point.CompleteTime < now ? point.CompleteTime : backedUp;
         var windows = RecoveryWindow.FindAll(BackupTimeline.WithCorrectedTimes(content.Backups, now));
         var ambiguous = AmbiguousPeriod.FindAll(content.Backups, now);
         lock (gate)
@@ -78,6 +80,7 @@ sealed class AgentState
                 LastFull = NextBackup.NewestFull(content.Backups) is { } full ? BackupSummary.Of(full) : null,
                 LastIncremental = NewestIncremental(content),
                 Unusable = content.UnusableSummary,
+                LastFailure = status.LastFailure?.At is { } at && to < at && at < backedUp ? null : status.LastFailure,
             };
             unusable = content.Unusable.Count;
         }

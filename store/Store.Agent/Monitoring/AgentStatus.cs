@@ -51,7 +51,10 @@ public sealed record AgentStatus
     /// <summary>See <see cref="CatalogContent.UnusableSummary"/>.</summary>
     public IReadOnlyList<string> Unusable { get; init; } = [];
 
-    /// <summary>The most recent failure. A later success does not clear it.</summary>
+    /// <summary>
+    /// The most recent failure. It is unresolved if it follows <see cref="RecoverableTo"/>. A later success clears it
+    /// only if it would otherwise look unresolved, because the member is a standby that has lost its source.
+    /// </summary>
     public FailedAttempt? LastFailure { get; init; }
     public VerificationResult? LastVerification { get; init; }
 

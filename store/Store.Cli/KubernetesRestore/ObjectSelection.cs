@@ -124,8 +124,8 @@ sealed class ObjectSelection(
         foreach (var (key, deletion) in deletions)
             if (deletion.Before.ModRevision > revision && !await HadVersionAsync(key, deletion.Before.Value, revision))
                 throw new ConfigurationException(
-                    $"{ObjectText.Title(key)} was written after another selected object was deleted, so no point in"
-                        + " time has both; restore them one at a time"
+                    $"{ObjectText.Title(key)} was written after another selected object was deleted, so it could"
+                        + " return in an earlier version; restore them one at a time"
                 );
         return new() { Revision = revision };
     }

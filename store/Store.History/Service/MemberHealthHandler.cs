@@ -21,13 +21,13 @@ public sealed class MemberHealthHandler(
         {
             Header = member.Identity.Header(member.Loop.View.Revision, member.Loop.Status),
             Version = ServerVersion.Product,
+            Standby = StandbyOf(member.Loop.View.Replication, time.GetUtcNow().ToUnixTimeMilliseconds()),
         };
         if (call.Tenant is null)
         {
             response.UnreachableMembers.AddRange(member.UnreachablePeers.Select(id => id.Value));
             Add("client", clientCertificateExpiry());
             Add("peer", member.PeerCertificateExpiry);
-            response.Standby = StandbyOf(member.Loop.View.Replication, time.GetUtcNow().ToUnixTimeMilliseconds());
         }
         return new(RpcResult.Of(response));
 

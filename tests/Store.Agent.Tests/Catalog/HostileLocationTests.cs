@@ -39,6 +39,7 @@ public sealed partial class HostileLocationTests : IDisposable
     [InlineData("negative", """{"to":-5}""")]
     [InlineData("impossible size", """{"plainBytes":9223372036854775807}""")]
     [InlineData("maximum timestamp", """{"points":[{"revision":1,"time":"9999-12-31T23:59:59.9999999+00:00"}]}""")]
+    [InlineData("lag", """{"points":[{"revision":1,"time":"2027-01-01T00:00:00Z","lagMs":9223372036854775807}]}""")]
     public async Task A_forged_manifest_is_reported_and_the_other_backups_can_still_be_restored(
         string description,
         string change

@@ -104,7 +104,7 @@ public sealed class ShadowBackupTests : IDisposable
         await agent.WaitForRevisionAsync(last, Token);
 
         Assert.InRange(await RecoverableToAsync(), lost.AddMinutes(-1), lost);
-        Assert.Contains("standby or shadow last had", Export("latest.db"));
+        Assert.Contains("may have lacked the writes since", Export("latest.db"));
         Assert.Contains($"revision {last - 1}, which was written before", Export("earlier.db", $"--at={last - 1}"));
 
         shadow.StartEtcd(shadow.Etcd[0]);

@@ -1,3 +1,4 @@
+using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Monitoring;
 using Xunit;
@@ -6,26 +7,35 @@ namespace Store.Agent.Tests;
 
 public sealed class AgentStateTests
 {
+    readonly AgentState state = new();
+
     [Theory]
     [InlineData(918, 918)]
     [InlineData(5_000, 1_000)]
     public void The_recovery_window_never_starts_after_its_end(int nowMs, int expectedStartMs)
     {
-        static DateTimeOffset At(int milliseconds) => TestManifests.Time(0).AddMilliseconds(milliseconds);
         var backup = TestManifests.Full(to: 10, at: TimeSpan.FromMilliseconds(100).TotalHours);
-        var member = new MemberStatus(
-            "1",
-            1,
-            backup.To,
-            backup.AppliedIndex,
-            HasLeader: true,
-            IsLeader: true,
-            IsLearner: false
-        );
-        var state = new AgentState();
 
-        state.Observe(member, new([backup], []), At(nowMs));
+        state.Observe(MemberAt(backup), new([backup], []), At(nowMs));
 
         Assert.Equal((At(expectedStartMs), At(nowMs)), (state.Status.RecoverableFrom, state.Status.RecoverableTo));
     }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(11, true)]
+    public void A_standby_without_its_source_keeps_only_a_failure_that_is_unresolved(int revision, bool isKept)
+    {
+        var backup = TestManifests.Full(to: 10, at: 0) with { Points = [new(10, At(5_000)) { LagMs = 3_000 }] };
+        state.RecordFailure(new(BackupFailure.Unreachable, "the bucket did not respond"), At(6_000));
+
+        state.Observe(MemberAt(backup) with { Revision = revision }, new([backup], []), At(9_000));
+
+        Assert.Equal((At(2_000), isKept), (state.Status.RecoverableTo, state.Status.LastFailure is not null));
+    }
+
+    static DateTimeOffset At(int milliseconds) => TestManifests.Time(0).AddMilliseconds(milliseconds);
+
+    static MemberStatus MemberAt(Manifest backup) =>
+        new("1", 1, backup.To, backup.AppliedIndex, HasLeader: true, IsLeader: true, IsLearner: false);
 }

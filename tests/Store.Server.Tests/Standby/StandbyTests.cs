@@ -37,6 +37,7 @@ public sealed class StandbyTests
             (await standby.Maintenance.HashKVAsync(new(), Options)).Hash
         );
         Assert.Equal("b", Assert.Single(await ListAsync(b.As("late"))).Key.ToStringUtf8());
+        Assert.NotNull((await b.As("late").History.HealthAsync(new(), Options)).Standby);
         await Wait.UntilAsync(async () =>
             (await standby.Tenants.GetAsync(new() { Name = "shop" }, Options)).Tenant.Leases == 0
         );

@@ -63,13 +63,14 @@ function* certificateProblems({ health }) {
   }
 }
 
-function* backupProblems({ backups }) {
+function* backupProblems({ backups, health }) {
   if (!backups) return;
   const { unavailable_reason: reason, recoverable_to_ms: latest, last_verification: verification } = backups;
   if (reason)
     yield warning('This member reports no backups',
       'Start a backup agent, unless one runs on another member. Without backups, losing the disks loses the data.');
-  else if (isBackupLate(backups))
+  // The backups of a standby that is behind are late too, which has been reported with its cause.
+  else if (isBackupLate(backups) && !(latest && health.standby?.lag_ms > MAX_STANDBY_LAG_MS))
     yield warning(latest ? `The last backup was ${ago(latest)}` : 'No backup has completed yet',
       backups.last_failure?.problem ?? "Check the backup agent's log.");
   if (verification?.failed)

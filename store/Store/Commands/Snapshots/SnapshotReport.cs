@@ -81,7 +81,8 @@ static class SnapshotReport
                 ? $"revision {plan.Until}, which was written after {Format(point.CompleteTime)}"
             : point.Revision > plan.Until ? $"revision {plan.Until}, which was written before {Format(point.Time)}"
             : point.LagMs is null ? Format(point.Time)
-            : $"{Format(point.CompleteTime)}, when the standby or shadow last had all writes of its source";
+            : $"{Format(point.Time)}; the standby or shadow may have lacked the writes since"
+                + $" {Format(point.CompleteTime)}";
 
         static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
     }
@@ -160,7 +161,7 @@ static class SnapshotReport
             (json["backup"], json["incrementals"], json["backupTime"]) = (
                 plan.Chain[0].Id,
                 plan.Chain.Count - 1,
-                plan.Point.CompleteTime
+                plan.RecoveryTime
             );
         return json.ToJsonString();
     }
