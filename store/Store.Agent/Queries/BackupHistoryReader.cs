@@ -45,8 +45,8 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     }
 
     /// <summary>
-    /// Returns the changes between two points in time, newest first. A list that starts at a time continues before a
-    /// gap in the backups, and reports the gap.
+    /// Returns the changes between two points in time, newest first. A list that starts at a time or allows gaps
+    /// continues before a gap in the backups, and reports the gap.
     /// </summary>
     public async IAsyncEnumerable<AgentResponse> ChangesAsync(
         ChangesRequest request,
@@ -138,18 +138,21 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             .FirstOrDefault(backup =>
                 backup.Compacted <= until && RecoveryPlan.Covering(content.Backups, backup.Compacted, until) is not null
             );
-        if (
-            oldest is null
-            || since.PointCase != PointInTime.PointOneofCase.TimeMs
-            || since.TimeMs >= oldest.Time.ToUnixTimeMilliseconds()
-        )
+        var start = Math.Max(oldest?.Compacted ?? 0, Revision.Initial.Value);
+        var isTime = since.PointCase == PointInTime.PointOneofCase.TimeMs;
+        var reachesFurther = isTime
+            ? since.TimeMs < oldest?.Time.ToUnixTimeMilliseconds()
+            : request.AllowGaps && since.Revision < oldest?.Compacted;
+        if (!reachesFurther)
             return (Math.Min(At(since).Until, until), null);
-        var start = Math.Max(oldest.Compacted, Revision.Initial.Value);
         var earlier = content
-            .Backups.Where(backup => backup.To < start && backup.Time.ToUnixTimeMilliseconds() > since.TimeMs)
+            .Backups.Where(backup =>
+                backup.To < start
+                && (isTime ? backup.Time.ToUnixTimeMilliseconds() > since.TimeMs : backup.To > since.Revision)
+            )
             .OrderByDescending(backup => backup.To)
             .FirstOrDefault(backup => CanRead(backup.To));
-        return (start, earlier?.To);
+        return (start, earlier?.To ?? (isTime ? null : since.Revision));
     }
 
     RecoveryPlan Between(long since, long until) =>

@@ -38,7 +38,9 @@ static class ActivityFormat
         if (request.UntilRevision > 0)
             await run.Error.WriteLineAsync($"More changes exist. Use --limit {2 * request.Limit} to list more.");
         else if (remaining == request.Limit)
-            await run.Error.WriteLineAsync("No changes found in the member's history.");
+            await run.Error.WriteLineAsync(
+                "No changes found in the member's history. To search the backups, run 'store history KEY --since 3d'."
+            );
         return 0;
     }
 

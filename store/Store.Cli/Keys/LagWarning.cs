@@ -5,7 +5,7 @@ using Store.Protocol.History;
 
 namespace Store.Cli.Keys;
 
-/// <summary>Warns that a standby is behind its source. Its history would otherwise look like one without writes.</summary>
+/// <summary>Warns that a standby is behind, because its history would look like that of an idle source.</summary>
 static class LagWarning
 {
     const long MaxLagMs = 10_000;

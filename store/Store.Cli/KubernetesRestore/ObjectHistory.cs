@@ -38,6 +38,9 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
     /// <summary>The time of each key's first deletion, and their number, for the types that were queried.</summary>
     readonly Dictionary<KubernetesResource, Dictionary<ByteString, (long TimeMs, int Count)>> removals = [];
 
+    /// <summary>Revisions that a list of changes has omitted because no backup has them, or <c>null</c>.</summary>
+    public RevisionGap? Gap { get; private set; }
+
     public async Task<KeyValue?> CurrentAsync(KubernetesKey key) =>
         (await connection.RangeAsync(new RangeRequest { Key = BytesOf(key) }, cancellation)).Kvs.FirstOrDefault();
 
@@ -72,13 +75,8 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
         {
             Key = BytesOf(key),
             Since = new() { Revision = revision },
-            WithBackups = true,
         };
-        return connection
-            .ChangesAsync(request)
-            .SelectMany(response => response.Changes)
-            .Where(change => change.After is not null)
-            .Select(change => change.After);
+        return ListAsync(request).Where(change => change.After is not null).Select(change => change.After);
     }
 
     /// <summary>
@@ -114,10 +112,9 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
             Since = since,
             DeletionsOnly = true,
             KeysOnly = keysOnly,
-            WithBackups = true,
             Limit = MaxDeletions,
         };
-        return connection.ChangesAsync(request).SelectMany(response => response.Changes);
+        return ListAsync(request);
     }
 
     /// <summary>Returns when a key was first deleted after a revision, in Unix milliseconds, or <c>null</c>.</summary>
@@ -183,8 +180,17 @@ sealed class ObjectHistory(MemberConnection connection, CancellationToken cancel
         {
             Key = key,
             Before = until is { } last ? new() { Revision = last + 1 } : null,
-            WithBackups = true,
         };
-        return connection.ChangesAsync(request).SelectMany(response => response.Changes);
+        return ListAsync(request);
     }
+
+    /// <summary>A gap must not prevent a restore to the state before it, which the backups have in full.</summary>
+    IAsyncEnumerable<Change> ListAsync(ChangesRequest request) =>
+        connection
+            .ChangesAsync(new(request) { WithBackups = true, AllowGaps = true })
+            .SelectMany(response =>
+            {
+                Gap ??= response.Gap;
+                return response.Changes;
+            });
 }

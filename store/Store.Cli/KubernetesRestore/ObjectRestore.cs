@@ -91,6 +91,10 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
             && (selected.OtherKeys > 0 || start.Length < prefix.Length - 1)
         )
             warnings.Add($"Only the API server's objects under {ControlCharacters.Escape(prefix)} are restored.");
+        if (history.Gap is { } gap)
+            warnings.Add(
+                $"No backup has the changes of revisions {gap.First} to {gap.Last}, so they are not considered."
+            );
         if (dependents.Unchecked.Count > 0)
             warnings.Add(
                 "These encrypted objects were deleted at another time, and are not restored unless you select them:"

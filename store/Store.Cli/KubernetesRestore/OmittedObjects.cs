@@ -34,7 +34,7 @@ static class OmittedObjects
         long revision
     ) =>
         ReasonToSkip(key, resource)
-        ?? (await FinishedLaterAsync(history, key, resource, revision) ? "it finished later and would run again" : null)
+        ?? await ReasonFromLaterVersionsAsync(history, key, resource, revision)
         ?? await ReasonFromOwnersAsync(history, key, resource, revision);
 
     /// <summary>Returns a reason to skip an object if all of its owners are pods that are not restored.</summary>
@@ -56,7 +56,7 @@ static class OmittedObjects
             if (
                 KubernetesObject.Read(value) is { } old
                 && ReasonToSkip(pod, old) is null
-                && !await FinishedLaterAsync(history, pod, old, revision)
+                && await ReasonFromLaterVersionsAsync(history, pod, old, revision) is null
             )
                 return null;
         }
@@ -91,11 +91,20 @@ static class OmittedObjects
             _ => false,
         };
 
+    static async Task<string?> ReasonFromLaterVersionsAsync(
+        ObjectHistory history,
+        KubernetesKey key,
+        JsonObject old,
+        long revision
+    ) =>
+        key.Resource.Directory is not ("jobs" or "pods") ? null
+        : await FinishedLaterAsync(history, key, old, revision) ? "it finished later and would run again"
+        : history.Gap is not null ? "it may have finished in the gap of the history, and would then run again"
+        : null;
+
     /// <summary>Ignores work that ended only because it or its namespace was being deleted.</summary>
     static async Task<bool> FinishedLaterAsync(ObjectHistory history, KubernetesKey key, JsonObject old, long revision)
     {
-        if (key.Resource.Directory is not ("jobs" or "pods"))
-            return false;
         var finished = await history
             .SinceAsync(key, revision)
             .LastOrDefaultAsync(version =>

@@ -8,7 +8,7 @@ namespace Kubernetes.Tests;
 public sealed class ShadowUndoTests
 {
     [Fact]
-    public async Task A_namespace_is_restored_with_its_encrypted_secret_before_and_after_a_compaction()
+    public async Task A_namespace_is_restored_with_its_encrypted_secret_also_after_a_compaction_and_a_gap()
     {
         await using var shadow = await LoopbackShadow.CreateAsync();
         var encryption = Path.Combine(shadow.Etcd.DirectoryPath, "encryption.yaml");
@@ -44,6 +44,19 @@ public sealed class ShadowUndoTests
         }
         await RunAsync(restore);
         await RequireSecretAsync();
+
+        await using var agent = new BackupAgent(shadow.Member, location: null);
+        await RunAsync("kubectl -n shop create job once --image=none");
+        var beforeGap = await shadow.PutAsync("before the gap");
+        await agent.WaitUntilBackedUpAsync(beforeGap);
+        shadow.Partition();
+        await RunAsync("kubectl -n shop delete secret/bank job/once");
+        await shadow.CompactAsync(await shadow.PutAsync("at the end of the gap"));
+        shadow.Heal();
+        await agent.WaitUntilBackedUpAsync(await shadow.PutAsync("after the gap"));
+        var plan = await RunAsync($"{restore} --at {beforeGap} --only-deleted");
+        await RequireSecretAsync();
+        Assert.Matches("skip +jobs.batch shop/once", plan);
 
         Task<ShellResult> TryAsync(string line) => kubernetes.ShellAsync($"set -e; {line}", Wait.DefaultTimeout);
 

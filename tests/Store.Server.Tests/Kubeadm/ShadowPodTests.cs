@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Store.Commands.Kubeadm;
 using Store.Config;
 using Store.Protocol;
+using Store.Protocol.Replication;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -141,6 +142,34 @@ public sealed class ShadowPodTests : IDisposable
         );
 
         Assert.Equal((isHealthy, needsAction), (finding.IsHealthy, finding.NeedsAction));
+    }
+
+    [Theory]
+    [InlineData(EpochCause.Gap, true)]
+    [InlineData(EpochCause.NewTimeline, false)]
+    public void The_status_names_the_latest_gap_of_a_healthy_shadow(EpochCause cause, bool isNamed)
+    {
+        var status = new ReplicationStatus
+        {
+            Cluster = new()
+            {
+                Link = new() { Verification = new() },
+                Progress = new(),
+            },
+            Epochs =
+            {
+                new Epoch
+                {
+                    Cause = cause,
+                    StartRevision = 1123,
+                    InitialRevision = 1138,
+                },
+            },
+        };
+
+        var finding = ShadowHealth.Describe(status);
+
+        Assert.Equal((true, isNamed), (finding.IsHealthy, finding.Text.Contains("1138", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -37,5 +37,13 @@ public sealed class BackupAgent : IAsyncDisposable
             Directory.EnumerateFiles(Location, $"{revision:D19}-*.json", SearchOption.AllDirectories).Any()
         );
 
+    /// <summary>Waits until the backups have reached a revision.</summary>
+    public Task WaitUntilBackedUpAsync(long revision) =>
+        Wait.ForAsync(
+            () => Process.MetricAsync("store_backup_recoverable_revision{}"),
+            backedUp => backedUp >= revision,
+            isTransient: _ => Process.IsRunning
+        );
+
     public ValueTask DisposeAsync() => Process.DisposeAsync();
 }

@@ -65,12 +65,8 @@ sealed class Datastore(MemberOptions options) : IDisposable
         );
 
     /// <summary>Returns the link of a shadow, or <c>null</c> if it has none.</summary>
-    public async Task<LinkStatus?> LinkAsync() =>
-        (
-            await CallAsync(
-                (channel, call) => new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call)
-            )
-        ).Cluster;
+    public Task<ReplicationStatus> ReplicationAsync() =>
+        CallAsync((channel, call) => new ReplicationService.ReplicationServiceClient(channel).StatusAsync(new(), call));
 
     public async Task<IReadOnlyList<Member>> MembersAsync() =>
         (

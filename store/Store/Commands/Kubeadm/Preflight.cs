@@ -179,7 +179,7 @@ sealed class Preflight(NodeContext node)
         try
         {
             return
-                await shadow.LinkAsync()
+                (await shadow.ReplicationAsync()).Cluster
                     is { Link: { Stage: LinkStage.Following, Copy: null, Divergence: null }, Progress.Problem: null }
                 ? CheckDisk(node.Old, 2 * (await shadow.StatusAsync()).DbSize)
                 : $"the shadow does not follow etcd; see `store standby status`, or {Remove}";

@@ -27,7 +27,7 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
         : listening.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
         : listening;
 
-    public Task<Finding> DescribeLinkAsync() => DescribeAsync(async () => Describe(await shadow.LinkAsync()));
+    public Task<Finding> DescribeLinkAsync() => DescribeAsync(async () => Describe(await shadow.ReplicationAsync()));
 
     /// <param name="since">The time that the backups must cover. Earlier failures are ignored.</param>
     public Task<Finding> DescribeBackupsAsync(DateTimeOffset? since = null) =>
@@ -47,7 +47,18 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
         http.Dispose();
     }
 
-    internal static Finding Describe(LinkStatus? link) =>
+    internal static Finding Describe(ReplicationStatus status)
+    {
+        var link = Describe(status.Cluster);
+        return status.Epochs is [.., { Cause: EpochCause.Gap } gap]
+            ? link with
+            {
+                Text = $"{link.Text}; the history has a gap from revision {gap.StartRevision} to {gap.InitialRevision}",
+            }
+            : link;
+    }
+
+    static Finding Describe(LinkStatus? link) =>
         link switch
         {
             null => new("starting"),
