@@ -99,6 +99,8 @@ public sealed class KubernetesShadowGuideTests : IAsyncLifetime
             var bounds = await shell.RunAsync($"set -m; : > link; {console} > link &\n{UseConsole}");
             Assert.Contains("revision", bounds, StringComparison.OrdinalIgnoreCase);
         }
+        var values = await shell.RunAsync(Shadow.Find("--at 10m"), ("/config/db/url", "second"), ("10m", "0s"));
+        Assert.Equal("second\nvalue\nvalue", values);
         // This etcd does not belong to Kubernetes, so the guide's restore is replaced by another command.
         var history = await shell.RunAsync(Shadow.Find("-- restore"), ("restore --namespace shop", "history second"));
         Assert.Contains("second", history, StringComparison.Ordinal);
