@@ -113,6 +113,25 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    public async Task The_summary_dates_a_group_by_its_last_change_which_also_orders_the_list()
+    {
+        var group = await Wait.ForAsync(
+            async () =>
+            {
+                await Root.PutAsync("/dated/a", "");
+                return (await ActivityAsync(Root, "/dated/")).Groups[0];
+            },
+            written => written.LastTimeMs - written.FirstTimeMs >= 2_000
+        );
+
+        var (_, output, _) = await member.RunAsync("history", "/dated/", "--summary");
+
+        var first = DateTimeOffset.FromUnixTimeMilliseconds(group.FirstTimeMs).LocalDateTime;
+        Assert.Contains("/dated/", output, StringComparison.Ordinal);
+        Assert.DoesNotContain($"{first:HH':'mm':'ss}", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Only_the_latest_deletions_of_one_namespace_are_grouped()
     {
         var tenant = await member.Cluster.CreateTenantAsync("repeated");
