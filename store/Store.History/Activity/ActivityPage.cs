@@ -27,7 +27,7 @@ sealed class PendingGroup(long lastTimeMs)
 
     /// <summary>Returns whether one revision has the deleted versions of this group and of another change.</summary>
     public bool SharesRestorePoint(FoundChange change) =>
-        Math.Max(Written, change.Written) < Math.Min(FirstRevision, change.Start);
+        Math.Max(Written, change.Written) < Math.Min(FirstRevision, change.FirstRevision);
 }
 
 /// <summary>Divides changes into groups, newest first, and decides where the page ends.</summary>
@@ -104,7 +104,7 @@ sealed class ActivityPage(int limit)
         group.Changes.Add(change);
         group.FirstTimeMs = timeMs;
         group.Causes = (Math.Min(group.Causes.FirstMs, causeMs), Math.Max(group.Causes.LastMs, causeMs));
-        group.FirstRevision = Math.Min(group.FirstRevision, change.Start);
+        group.FirstRevision = Math.Min(group.FirstRevision, change.FirstRevision);
         group.Written = Math.Max(group.Written, change.Written);
         if (deletion is not null)
         {

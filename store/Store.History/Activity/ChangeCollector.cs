@@ -35,7 +35,7 @@ readonly record struct FoundChange(
     public long Revision => Key.History.RevisionAt(Index);
 
     /// <summary>The revision of the change, or at which the deletion that it is part of began.</summary>
-    public long Start => Deletion?.First ?? Revision;
+    public long FirstRevision => Deletion?.First ?? Revision;
 
     /// <summary>
     /// The earliest revision that has the version whose deletion this change is part of, or 0 if none is missed.

@@ -82,7 +82,7 @@ public sealed class RestoreWriter(
         RestoreMode mode
     )
     {
-        RequirePrimary();
+        RequireWritable();
         while (await context.ScanAsync(plan.Advance)) { }
         response.Totals = plan.Totals;
         RequireAllowed(plan.WritesKubernetesObjects && !mode.IsRaw, plan.IsOutdated);
@@ -115,7 +115,7 @@ public sealed class RestoreWriter(
         RestoreMode mode
     )
     {
-        RequirePrimary();
+        RequireWritable();
         var all = await CollectAsync(context, changes, plan.PlannedRevision, mode.IsRaw);
         if (mode.ChecksOnly)
             all.Clear();
@@ -184,17 +184,16 @@ public sealed class RestoreWriter(
     }
 
     /// <summary>The state machine rejects the write too, but only after the user has confirmed the plan.</summary>
-    void RequirePrimary()
+    void RequireWritable()
     {
-        var replication = node.View.Replication;
-        if (replication.Cluster is { IsShadow: true, Link.Stage: LinkStage.Following })
+        var view = node.View;
+        if (view.Replication.Cluster is { IsShadow: true, Link.Stage: LinkStage.Following })
             throw StatusMapping.ToException(
                 StatusCode.FailedPrecondition,
                 "a shadow restores only Kubernetes objects, because it writes no keys to etcd; read an old value with"
                     + " 'store show KEY --at WHEN', and write it to etcd with 'etcdctl put'"
             );
-        if (replication.Role == ClusterRole.Standby)
-            throw StatusMapping.ToException(StoreError.NotPrimary);
+        view.ClusterKeyspace.Writes.ThrowIfFailed();
     }
 
     static void RequireAllowed(bool bypassesApiServer, bool isOutdated)

@@ -1,5 +1,6 @@
 // Derives the cluster's problems from what this member reports. The thresholds match those of the operator's alerts.
 import { ago, duration, plural, size, time } from './format.js';
+import { sourceOf } from './standby.js';
 
 const NEAR_QUOTA = 0.8;
 const MAX_BACKUP_LAG_MS = 300e3;
@@ -28,7 +29,7 @@ function* quorumProblems(cluster) {
 
 function* standbyProblems({ health: { standby } }) {
   if (!standby) return;
-  const [self, source] = standby.is_shadow ? ['shadow', 'etcd'] : ['standby', 'the primary'];
+  const [self, source] = [standby.is_shadow ? 'shadow' : 'standby', sourceOf(standby)];
   const details = ['This command shows the details:', 'store standby status'];
   if (standby.is_blocked)
     yield critical(`This ${self} does not follow ${source}, so it lacks the latest changes`, ...details);
