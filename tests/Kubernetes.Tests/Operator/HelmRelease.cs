@@ -12,8 +12,12 @@ sealed class HelmRelease(string name, string chart) : IAsyncDisposable
     /// <summary>Runs the test hooks of the chart and its dependencies.</summary>
     public Task TestAsync() => HelmAsync(["test", name, "--timeout=3m"]);
 
+    /// <summary>
+    /// Waits until the release's objects are gone. The default strategy of Helm 4.2 can return earlier, because it
+    /// counts an object whose status it has not received yet as deleted.
+    /// </summary>
     public Task UninstallAsync() =>
-        HelmAsync(["uninstall", name, "--ignore-not-found", "--cascade=foreground", "--wait", "--timeout=3m"]);
+        HelmAsync(["uninstall", name, "--ignore-not-found", "--cascade=foreground", "--wait=legacy", "--timeout=3m"]);
 
     public async ValueTask DisposeAsync() => await UninstallAsync();
 
