@@ -5,6 +5,7 @@ namespace Kubernetes.Tests;
 
 /// <summary>Deletes a cluster and its volumes, and restores the cluster from a bucket.</summary>
 [Collection<KubernetesInstallation>]
+[Soak(Shard.KubernetesRepair)]
 public sealed class KubernetesBackupTests
 {
     const string Name = "kept",
