@@ -45,6 +45,7 @@ public sealed partial class RepositoryConventionTests
 
     /// <summary>Only a soak shard builds the patch, so a conflict would otherwise be noticed late.</summary>
     [Fact]
+    [Tier2]
     public void The_patch_that_simulates_the_next_release_applies() =>
         Shell.Run("git", "-C", Repository.Root, "apply", "--check", "tests/releases/next-level.patch").Succeeded();
 
