@@ -27,15 +27,23 @@ sealed class MemoryTarget : IBackupTarget
     /// <summary>Whether the operation at <see cref="CrashesAt"/> completes before the crash.</summary>
     public bool CrashesAfter { get; init; }
 
+    /// <summary>Runs when an object is about to be stored, like another agent during the upload.</summary>
+    public Action<string>? BeforePut { get; set; }
+
     public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() =>
         {
+            BeforePut?.Invoke(name);
             Objects[name] = content.ToArray();
             return true;
         });
 
     public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-        Run(() => Objects.TryAdd(name, content.ToArray()));
+        Run(() =>
+        {
+            BeforePut?.Invoke(name);
+            return Objects.TryAdd(name, content.ToArray());
+        });
 
     public async Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
     {

@@ -34,7 +34,5 @@ public sealed record BackupSet(IReadOnlyList<Manifest> Backups)
     /// </summary>
     /// <exception cref="BackupException">The location cannot be listed.</exception>
     public static async Task<bool> AnyAsync(IBackupTarget target, CancellationToken cancellationToken) =>
-        (await target.ListAsync("", cancellationToken)).Any(stored =>
-            BackupName.IsValidManifestName(stored.Name) && stored.Name.Split('/') is [_, _, _]
-        );
+        (await target.ListAsync("", cancellationToken)).Any(stored => BackupName.IsOwnManifest(stored.Name));
 }

@@ -70,6 +70,12 @@ static partial class BackupName
     /// </summary>
     public static bool IsValidManifestName(string manifest) => FileName().IsMatch(manifest);
 
+    /// <summary>Returns whether a name is that of a manifest of this location, and not of one below it.</summary>
+    public static bool IsOwnManifest(string name) => IsValidManifestName(name) && name.Split('/') is [_, _, _];
+
+    /// <summary>Returns the directory of the backup set that contains an object.</summary>
+    public static string DirectoryOfObject(string name) => name.Split('/')[0];
+
     [GeneratedRegex(
         @"/backups/[0-9]{19}-[0-9]{19}-(full|incremental)-[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}\.json\z",
         RegexOptions.ExplicitCapture,

@@ -17,6 +17,9 @@ public sealed record AgentOptions
 
     public string? EncryptionKeyFile { get; init; }
 
+    /// <summary>Whether an agent without a key may write the first backup of a location.</summary>
+    public bool AllowsUnencrypted { get; init; }
+
     /// <summary>
     /// The directory for snapshots and downloaded backups. Restore verification needs free space of up to four times
     /// the size of the store. Files left by a crash are removed at startup.

@@ -1,5 +1,6 @@
 using Store.Agent.Backups;
 using Store.Agent.Catalog;
+using Store.Agent.Encryption;
 using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Monitoring;
@@ -27,7 +28,9 @@ sealed class AgentServices : IDisposable
         this.time = time;
         keyFile = options.EncryptionKeyFile;
         key = keyFile is null ? null : BackupKey.ReadForWriting(keyFile);
-        target = options.Location.Open();
+        Encryption = new(options.Location.Open(), hasKey: key is not null, options.AllowsUnencrypted);
+        target = Encryption;
+        PlaintextRetention = new(target);
         Member = new(options.Member);
         Catalog = new(target, key);
         Reader = new(target, key);
@@ -43,6 +46,10 @@ sealed class AgentServices : IDisposable
     public string Location => target.Location;
 
     public string? KeyId => key?.Id;
+
+    public EncryptionGuard Encryption { get; }
+
+    public PlaintextRetention PlaintextRetention { get; }
 
     public LocalMember Member { get; }
 

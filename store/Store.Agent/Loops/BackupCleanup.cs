@@ -22,7 +22,15 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
     public async Task RunAsync(string directory, CancellationToken stopping)
     {
         var content = await services.Catalog.ReadAsync(directory, stopping);
-        foreach (var expired in Expired(content, options.Retention, options.Schedule.FullInterval))
+        var (policy, fullInterval) = (options.Retention, options.Schedule.FullInterval);
+        var plaintext = await services.PlaintextRetention.FindExpiredAsync(
+            directory,
+            content,
+            policy,
+            fullInterval,
+            stopping
+        );
+        foreach (var expired in plaintext.Concat(Expired(content, policy, fullInterval)))
         {
             await services.Catalog.RemoveAsync(expired, stopping);
             AgentLog.Removed(logger, expired.Id, expired.To);

@@ -192,6 +192,7 @@ sealed class BackupLoop(
     {
         if (cachedCatalog is { } last && member.DirectoryPath == directory && Uptime < nextList)
             return last;
+        await services.Encryption.CheckAsync(member.DirectoryPath, stopping);
         cachedCatalog = await services.Catalog.ReadAsync(member.DirectoryPath, stopping);
         directory = member.DirectoryPath;
         nextList = Uptime + (rank == 0 ? ActiveListInterval : ListInterval);

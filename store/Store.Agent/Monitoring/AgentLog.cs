@@ -16,6 +16,12 @@ static partial class AgentLog
         double fullSeconds
     );
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the agent has no encryption key, so anyone who can read the backup location can read its backups"
+    )]
+    public static partial void NoKey(ILogger logger);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "serving agent metrics and health checks")]
     public static partial void Serving(ILogger logger, string address, string controlAddress);
 

@@ -41,6 +41,8 @@ public static class AgentProcess
         // Start this server last, so that the control port is open by the time the agent reports its status.
         await using var server = await ServeAsync(options, state, metrics);
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
+        if (options.EncryptionKeyFile is null)
+            AgentLog.NoKey(logger);
         while (!stopping.IsCancellationRequested)
         {
             using var services = await OpenAsync(options, version, state, logger, stopping);

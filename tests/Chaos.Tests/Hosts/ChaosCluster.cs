@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 
 namespace Chaos.Tests;
 
@@ -27,6 +28,8 @@ sealed class ChaosCluster : IAsyncDisposable
     public IReadOnlyList<Host> Hosts { get; }
     public string DirectoryPath { get; } = Directory.CreateTempSubdirectory("store-chaos-").FullName;
     public string BackupLocation => Path.Combine(DirectoryPath, "backups");
+    public string BackupKey => Path.Combine(DirectoryPath, "key");
+    public string[] BackupFlags => [$"--location={BackupLocation}", $"--encryption-key-file={BackupKey}"];
 
     /// <summary>The largest number of members that can fail while the others have a quorum.</summary>
     public int Minority => (Hosts.Count - 1) / 2;
@@ -46,6 +49,7 @@ sealed class ChaosCluster : IAsyncDisposable
     public void StartAgents()
     {
         Directory.CreateDirectory(BackupLocation);
+        File.WriteAllText(BackupKey, RandomNumberGenerator.GetHexString(64));
         Certify(Users.Agent);
         foreach (var host in Hosts)
             host.Agent.Start();

@@ -99,7 +99,7 @@ sealed class Host : IAsyncDisposable
         Program([
             "agent",
             $"--endpoints={ClientUrl}",
-            $"--location={cluster.BackupLocation}",
+            .. cluster.BackupFlags,
             $"--scratch-dir={Path.Combine(DirectoryPath, "scratch")}",
             $"--cacert={cluster.Certificates.ClientFiles.CA}",
             $"--cert={cluster.Certificates.Files[$"{Users.Agent}.crt"]}",

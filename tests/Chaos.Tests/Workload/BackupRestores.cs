@@ -108,6 +108,7 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
             "snapshot",
             "restore",
             $"--location={cluster.BackupLocation}",
+            $"--encryption-key-file={cluster.BackupKey}",
             target,
             "--bump-revision=0",
             $"--name={member.Name}",

@@ -499,7 +499,7 @@ public sealed class KubernetesUndoTests(UndoCluster cluster, ITestOutputHelper o
             Path.Combine(store.DirectoryPath, "scratch")
         );
         Directory.CreateDirectory(location);
-        var agent = $"exec {Binaries.Store} agent --endpoints {store[0].ClientUrl} --location {location}";
+        var agent = $"exec {Binaries.Store} agent --endpoints {store[0].ClientUrl} --location {location} --unencrypted";
         return Shell.Start(
             new ProcessStartInfo(
                 "bash",

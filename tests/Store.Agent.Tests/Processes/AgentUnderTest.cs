@@ -12,6 +12,11 @@ sealed class AgentUnderTest : IAsyncDisposable
     readonly LoggedProcess process;
 
     public AgentUnderTest(string endpoint, string location, string scratch, params IReadOnlyList<string> flags)
+        : this(endpoint, location, scratch, [.. flags, .. BackupAgent.UnencryptedUnlessChosen(flags)], pod: null) { }
+
+    /// <summary>Starts an agent without choosing its encryption.</summary>
+    /// <param name="pod">The value of POD_NAME.</param>
+    public AgentUnderTest(string endpoint, string location, string scratch, IReadOnlyList<string> flags, string? pod)
     {
         Url = $"http://127.0.0.1:{Ports.Allocate()}";
         process = new(
@@ -29,6 +34,9 @@ sealed class AgentUnderTest : IAsyncDisposable
                     .. flags,
                 ]
             )
+            {
+                Environment = { ["POD_NAME"] = pod },
+            }
         );
     }
 

@@ -35,6 +35,7 @@ public class CommandTreeTests
         "agent --location=/b --incremental-interval=0s",
         "store: --incremental-interval must be greater than 0s"
     )]
+    [InlineData("agent --location=/b --unencrypted --encryption-key-file=k", "store: specify either --encryption-key")]
     [InlineData("snapshot restore --wal-dir= f --max-txn-ops=0", "store: --max-txn-ops must be between 1 and")]
     [InlineData("snapshot restore f --at=1", "store: --at requires --location")]
     [InlineData("migrate --from=http://127.0.0.1:1", "store migrate: --data-dir is required")]

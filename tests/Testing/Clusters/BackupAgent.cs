@@ -19,6 +19,7 @@ public sealed class BackupAgent : IAsyncDisposable
             $"--scratch-dir={ScratchDirectory}",
             $"--listen-metrics-urls=http://127.0.0.1:{port}",
             .. flags,
+            .. UnencryptedUnlessChosen(flags),
         ];
         Process = new(Product.Store, "agent", directory, port, peerPort: 0, arguments) { Program = member.Program };
         Process.Start();
@@ -30,6 +31,11 @@ public sealed class BackupAgent : IAsyncDisposable
     public string Location { get; }
 
     public string ScratchDirectory { get; }
+
+    /// <summary>Returns the flag that a new location needs, unless the flags already mention encryption.</summary>
+    /// <remarks>An agent of version 0.1.0 does not know that flag, so give it a key.</remarks>
+    public static string[] UnencryptedUnlessChosen(IEnumerable<string> flags) =>
+        flags.Any(flag => flag.Split('=')[0] is "--encryption-key-file" or "--unencrypted") ? [] : ["--unencrypted"];
 
     /// <summary>Waits until a backup has been taken at a revision. The name of its manifest starts with it.</summary>
     public Task WaitForAsync(long revision) =>

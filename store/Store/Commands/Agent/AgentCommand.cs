@@ -37,7 +37,8 @@ static class AgentCommand
             "--encryption-key-file",
             "FILE",
             "File with the 32-byte key (raw, hexadecimal or base64) used to encrypt backups with AES-256-GCM. If the"
-                + " file also contains an RSA public key (PEM), restoring requires the private key."
+                + " file also contains an RSA public key (PEM), restoring requires the private key. Once a location has"
+                + " a key, agents without one do not write to it."
         ),
         ClusterName = Value(
             "--cluster-name",
@@ -90,8 +91,8 @@ static class AgentCommand
         PitrRetentionDays = Value(
             "--pitr-retention-days",
             "N",
-            "Length of the point-in-time recovery window in days, counted back from the latest backup. Defaults to 0 if"
-                + " --keep-hourly is set.",
+            "Length of the point-in-time recovery window in days, counted back from the latest backup. A backup is"
+                + " kept while this flag or any --keep flag retains it.",
             Default.Retention.PitrDays
         ),
         KeepHourly = Value(
@@ -139,6 +140,12 @@ static class AgentCommand
             "URL that serves POST /full?after=ID over mTLS, using --cert, --key and --cacert."
         );
 
+    static readonly Option<bool> Unencrypted = Switch(
+        "--unencrypted",
+        "Store backups without encryption. Required for a new location if --encryption-key-file is not set. The"
+            + " operator's agents follow spec.backup.unencrypted instead."
+    );
+
     static readonly MemberFlagOptions Logging = MemberFlagOptions.Only("log-level", "log-format");
 
     /// <summary>The options that determine when backups are taken, and how long they are kept.</summary>
@@ -162,7 +169,8 @@ static class AgentCommand
     public static Command Create()
     {
         var command = new Command("agent", Description)
-            .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ClusterName, ScratchDir, ScratchLimit])
+            .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, Unencrypted])
+            .WithOptions([ClusterName, ScratchDir, ScratchLimit])
             .WithOptions([Endpoint, .. ConnectionSettings.All])
             .WithOptions([.. PolicyOptions, GarbageGrace])
             .WithOptions([MetricsUrl, ControlUrl, .. Logging.All]);
@@ -179,11 +187,14 @@ static class AgentCommand
         await AgentProcess.RunAsync(ReadOptions(parsed), ServerVersion.Product, logging, signals.Stopping);
     }
 
-    static AgentOptions ReadOptions(ParseResult parsed)
+    /// <exception cref="ConfigurationException">An option is invalid.</exception>
+    internal static AgentOptions ReadOptions(ParseResult parsed)
     {
         var location = parsed.GetValue(Location)
             ?? throw new ConfigurationException("--location is required; see 'store agent --help'");
-        return new()
+        if (parsed.GetValue(Unencrypted) && parsed.IsSpecified(EncryptionKey))
+            throw new ConfigurationException($"specify either {EncryptionKey.Name} or {Unencrypted.Name}, not both");
+        var options = new AgentOptions
         {
             Location = ObjectStoreOptions.Read(parsed, Location.Name, location),
             ClusterName = parsed.GetValue(ClusterName),
@@ -195,11 +206,7 @@ static class AgentCommand
             Member = ConnectionSettings.Read(FlagReader.WithoutVariables(parsed), parsed.GetUrl(Endpoint)!),
             Schedule = new(Positive(FullInterval), Positive(IncrementalInterval)),
             Retention = new(
-                // If the user specifies hourly retention but no PITR retention, disable PITR retention instead of
-                // applying the default, which would incur unexpected storage costs.
-                parsed.IsSpecified(KeepHourly) && !parsed.IsSpecified(PitrRetentionDays)
-                    ? 0
-                    : Count(PitrRetentionDays),
+                Count(PitrRetentionDays),
                 Count(KeepHourly),
                 Count(KeepDaily),
                 Count(KeepWeekly),
@@ -211,6 +218,11 @@ static class AgentCommand
             ListenUrl = parsed.GetUrl(MetricsUrl)!,
             ControlUrl = parsed.GetUrl(ControlUrl),
             RequestToken = Environment.GetEnvironmentVariable("STORE_REQUEST_TOKEN"),
+        };
+        var pod = Environment.GetEnvironmentVariable(OperatorSidecar.PodVariable);
+        return options with
+        {
+            AllowsUnencrypted = parsed.GetValue(Unencrypted) || OperatorSidecar.Matches(options, pod),
         };
 
         TimeSpan Positive(Option<string> option) =>
