@@ -115,6 +115,5 @@ nav:
       - Project:
           - Release notes: CHANGELOG.md
           - Benchmarks: store/docs/benchmarks.md
-          - Soak results: tests/soak-results.md
           - Threat model: operator/docs/threat-model.md
           - Security policy: SECURITY.md

@@ -11,16 +11,19 @@ permissions:
 jobs:
   list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
+    timeout-minutes: 15
     outputs:
       shards: ${{ steps.list.outputs.shards }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # A test verifies that this page has a row for every shard.
+      - uses: ./.github/actions/tools
       - id: list
-        run: echo "shards=$(grep -oP '^\| \x60\K[a-z-]+' tests/soak-results.md | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: |
+          dotnet build tests/TestRunner -c Release -p:RunAnalyzers=false
+          shards=$(tests/TestRunner/bin/Release/net11.0/TestRunner shards | jq -Rnc '[inputs]')
+          echo "shards=$shards" >>"$GITHUB_OUTPUT"
 
   shard:
     needs: list
@@ -49,7 +52,5 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.shard }}
-          path: |
-            out/test
-            tests/soak-results.md
+          path: out/test
           retention-days: 14

@@ -44,20 +44,11 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Fact]
-    public void The_soak_results_have_one_row_for_each_shard()
+    public void The_seeds_of_consecutive_nights_do_not_overlap()
     {
-        var page = File.ReadAllText(Repository.At("tests/soak-results.md"));
-        Assert.Equal(SoakResults.Render(page.Split('\n')), page);
-    }
-
-    [Fact]
-    [Tier2]
-    public void A_pass_is_not_recorded_if_the_run_has_started_on_another_commit()
-    {
-        var page = Repository.At("tests/soak-results.md");
-        var before = File.ReadAllText(page);
-        SoakResults.Record(Selection.Shards[0], "00000000", TimeSpan.Zero, tests: 1);
-        Assert.Equal(before, File.ReadAllText(page));
+        var firstSeeds = Enumerable.Range(0, 31).Select(day => Seeds.Derive(new DateOnly(2027, 1, 1).AddDays(day)));
+        List<int> sorted = [.. firstSeeds.Order()];
+        Assert.All(sorted.Zip(sorted.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, 10_000, int.MaxValue));
     }
 
     [Fact]

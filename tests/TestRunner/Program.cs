@@ -28,14 +28,14 @@ var suites = new ConcurrentQueue<string>(
 );
 var (options, results, elapsed) = (args[1..], new ConcurrentQueue<SuiteResult>(), Stopwatch.StartNew());
 var reports = Directory.CreateDirectory(Repository.At($"out/test/{selection}")).FullName;
-var commit = selection.Shard is null ? null : SoakResults.CleanCommit();
+// All suites use the same seeds, also in a run that passes midnight.
+if (selection.Shard is not null)
+    Environment.SetEnvironmentVariable(Seeds.DateVariable, Seeds.SoakDate.ToString("O"));
 
 // Shards measure latency and memory, so they have the machine to themselves.
 await Task.WhenAll(Enumerable.Range(0, selection.Shard is null ? 2 : 1).Select(_ => RunLaneAsync()));
 var summary = new RunSummary([.. results]);
 Console.WriteLine(summary);
-if (summary.HasPassed && selection.Shard is not null && options is [] && !Seeds.AreChosen)
-    SoakResults.Record(selection, commit, elapsed.Elapsed, summary.Passed);
 return summary.HasPassed ? 0 : 1;
 
 async Task RunLaneAsync()

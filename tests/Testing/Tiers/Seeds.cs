@@ -7,20 +7,25 @@ using Xunit;
 namespace Testing;
 
 /// <summary>
-/// Chooses the seeds of randomized tests. Tier 1 uses fixed seeds. The higher tiers add new seeds that derive from the
-/// product's source, so every change explores new histories, while a second run of the same source is not a retry.
-/// TEST_SEED=77 or TEST_SEED=1-500 replaces all of them.
+/// Chooses the seeds of randomized tests. Tier 1 uses fixed seeds. Tier 2 adds seeds that derive from the product's
+/// source, so every change explores new histories, while a second run of the same source is not a retry. The seeds of
+/// tier 3 derive from the date, so unchanged code meets new histories every night. TEST_SEED=77 or TEST_SEED=1-500
+/// replaces all of them.
 /// </summary>
 public static class Seeds
 {
     public const string Variable = "TEST_SEED";
+    public const string DateVariable = "TEST_DATE";
 
     const int MaxFailuresShown = 5;
 
-    static readonly Lazy<int> Derived = new(() => Derive(Repository.Root));
+    static readonly Lazy<int> FirstOfSource = new(() => Derive(Repository.Root));
 
-    /// <summary>The first of the consecutive seeds that derive from the content of store/ and operator/.</summary>
-    public static int FirstNew => Derived.Value;
+    /// <summary>The date from which tier 3 derives its seeds: TEST_DATE, or today in UTC.</summary>
+    public static DateOnly SoakDate =>
+        Environment.GetEnvironmentVariable(DateVariable) is { Length: > 0 } text
+            ? DateOnly.ParseExact(text, "O")
+            : DateOnly.FromDateTime(DateTime.UtcNow);
 
     /// <summary>Whether TEST_SEED chose the seeds, in which case statistics over all seeds are meaningless.</summary>
     public static bool AreChosen => Chosen() is not null;
@@ -35,8 +40,8 @@ public static class Seeds
         ?? Selection.Current.Tier switch
         {
             1 => [.. regressions.Union(Enumerable.Range(1, fixedCount))],
-            2 => [.. regressions.Union(Enumerable.Range(1, fixedCount)), .. Enumerable.Range(FirstNew, newCount)],
-            _ => [.. regressions, .. Enumerable.Range(FirstNew, soakCount)],
+            2 => [.. regressions.Union(Enumerable.Range(1, fixedCount)), .. Enumerable.Range(FirstOfSource.Value, newCount)],
+            _ => [.. regressions, .. Enumerable.Range(Derive(SoakDate), soakCount)],
         };
 
     /// <summary>Returns the seed of a test that runs once, and writes it to the test's output.</summary>
@@ -80,8 +85,11 @@ public static class Seeds
             hash.AppendData(Encoding.UTF8.GetBytes(file));
             hash.AppendData(File.ReadAllBytes(Path.Combine(root, file)));
         }
-        return 1_000_000 + (int)(BinaryPrimitives.ReadUInt32LittleEndian(hash.GetHashAndReset()) % 999_000_000);
+        return SeedOf(hash.GetHashAndReset());
     }
+
+    /// <summary>Hashes a date into a number from 10^6 to 10^9.</summary>
+    public static int Derive(DateOnly date) => SeedOf(SHA256.HashData(Encoding.UTF8.GetBytes(date.ToString("O"))));
 
     /// <summary>Returns the command that runs the current test with only this seed.</summary>
     public static string Replay(int seed)
@@ -91,6 +99,8 @@ public static class Seeds
             + $" -c Release --project tests/{AppDomain.CurrentDomain.FriendlyName} --"
             + $" --filter-method {context.TestClass?.TestClassName}.{context.TestMethod?.MethodName}";
     }
+
+    static int SeedOf(byte[] hash) => 1_000_000 + (int)(BinaryPrimitives.ReadUInt32LittleEndian(hash) % 999_000_000);
 
     static IReadOnlyList<int>? Chosen()
     {
