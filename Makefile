@@ -31,7 +31,7 @@ help:
 	  'make release      Build binaries, images, charts, plugin and SBOMs in out/release (set VERSION=1.2.3)' \
 	  'make fixtures     Write the compatibility fixtures of a new version (set VERSION=1.2.3)' \
 	  'make site         Build the documentation site in out/site (requires micromamba and Node.js 26)' \
-	  'make lint         Check the lock files, scripts, workflows, formatting and site (same requirements)' \
+	  'make lint         Check the lock files, scripts, workflows, JavaScript, formatting and site (same requirements)' \
 	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
 	  'make pictures     Regenerate the diagram, charts and screenshot of the documentation' \
 	  'make console-libraries  Bundle the npm packages of the web console after changing their versions' \

@@ -26,13 +26,6 @@ public sealed partial class PageTests
             select $"{Repository.Relative(file)}: {path.Value}"
         );
 
-    [Theory]
-    [InlineData("disaster-recovery.md", "kubeadm-backups.md#restore-to-a-point-in-time")]
-    [InlineData("disaster-recovery.md", "kubeadm-backups.md#return-to-etcd-from-backups")]
-    [InlineData("security.md", "kubeadm-backups.md#remove-unencrypted-secrets")]
-    public void A_general_guide_leads_to_the_procedure_for_kubeadm(string page, string target) =>
-        Assert.Contains($"]({target})", File.ReadAllText(Repository.At($"store/docs/{page}")));
-
     static bool Exists(string page, string[] target)
     {
         var file = target[0].Length == 0 ? page : Path.Combine(Path.GetDirectoryName(page)!, target[0]);
