@@ -28,6 +28,7 @@ var suites = new ConcurrentQueue<string>(
 );
 var (options, results, elapsed) = (args[1..], new ConcurrentQueue<SuiteResult>(), Stopwatch.StartNew());
 var reports = Directory.CreateDirectory(Repository.At($"out/test/{selection}")).FullName;
+
 // All suites use the same seeds, also in a run that passes midnight.
 if (selection.Shard is not null)
     Environment.SetEnvironmentVariable(Seeds.DateVariable, Seeds.SoakDate.ToString("O"));

@@ -40,7 +40,11 @@ public static class Seeds
         ?? Selection.Current.Tier switch
         {
             1 => [.. regressions.Union(Enumerable.Range(1, fixedCount))],
-            2 => [.. regressions.Union(Enumerable.Range(1, fixedCount)), .. Enumerable.Range(FirstOfSource.Value, newCount)],
+            2 =>
+            [
+                .. regressions.Union(Enumerable.Range(1, fixedCount)),
+                .. Enumerable.Range(FirstOfSource.Value, newCount),
+            ],
             _ => [.. regressions, .. Enumerable.Range(Derive(SoakDate), soakCount)],
         };
 
