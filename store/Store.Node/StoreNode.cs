@@ -106,7 +106,7 @@ public sealed class StoreNode : IAsyncDisposable
         snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.LaggingFollowerLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
 
-        ConnectComponents(storage.IsNew);
+        ConnectComponents(storage.IsNew, storage.IsRestored);
     }
 
     public MemberIdentity Identity { get; }
@@ -230,7 +230,7 @@ public sealed class StoreNode : IAsyncDisposable
     /// <summary>The free space on this member's disk, excluding its reserve.</summary>
     public long FreeDiskBytes => disks?.FreeBytes ?? 0;
 
-    void ConnectComponents(bool isNew)
+    void ConnectComponents(bool isNew, bool isRestored)
     {
         network.Reachable = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
@@ -242,7 +242,7 @@ public sealed class StoreNode : IAsyncDisposable
                 : requests.ServeAsync(input, output, closed);
         if (isNew)
         {
-            var guard = new BootstrapGuard(options, network, Loop, Fail, stopping.Token);
+            var guard = new BootstrapGuard(options, isRestored, network, Loop, Fail, stopping.Token);
             network.Received = guard.Receive;
             Loop.LeadershipChanged += _ => guard.Disable();
         }
@@ -287,9 +287,11 @@ public sealed class StoreNode : IAsyncDisposable
         flusher.Start();
         Loop.Start();
         disks = CreateDiskMonitor();
+        var jump = new RevisionJumpRunner(options, Loop, time, logger);
         background = Task.WhenAll(
             StopOnFailureAsync(Loop.MonitorAsync(stopping.Token)),
-            StopOnFailureAsync(PublishAttributesAsync()),
+            StopOnFailureAsync(jump.RunAsync(stopping.Token)),
+            StopOnFailureAsync(PublishAttributesAsync(jump)),
             StopOnFailureAsync(CreateScrubber().RunAsync()),
             StopOnFailureAsync(
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
@@ -343,8 +345,9 @@ public sealed class StoreNode : IAsyncDisposable
     /// Publishes this member's name, client URLs and version to the cluster, and retries until they are applied.
     /// It does so at every start, because the stored state may precede the attributes of the previous process.
     /// </summary>
-    async Task PublishAttributesAsync()
+    async Task PublishAttributesAsync(RevisionJumpRunner jump)
     {
+        await jump.WaitUntilDoneAsync(stopping.Token);
         while (true)
         {
             var attributes = new MemberAttributes

@@ -9,6 +9,7 @@ using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Auth;
 using Store.State.EtcdFormat;
+using Store.State.Links;
 using Store.State.Mvcc;
 using Store.State.Time;
 using Store.State.Views;
@@ -80,7 +81,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             {
                 Incarnation = former,
                 SharedRevision = restore.StartRevision,
-                FirstRevision = restore.InitialRevision,
+                FirstRevision = RevisionJump.FirstRevision(view.Replication, restore),
                 TimeMs = restore.PromotedTimeMs,
             }
             : null;

@@ -34,13 +34,14 @@ public sealed record BootedStorage(
 )
 {
     /// <summary>
-    /// Whether the Raft log contains only the entries that add the initial members of a new cluster. This normally
-    /// means that the member has never voted or acknowledged an entry. It can also mean that the member lost its disk
-    /// and was bootstrapped again.
+    /// Whether the Raft log contains only the entries that add the initial members of a new or restored cluster.
+    /// This normally means that the member has never voted or acknowledged an entry. It can also mean that the member
+    /// was bootstrapped or restored again.
     /// </summary>
-    public bool IsNew =>
-        Start.Snapshot.Index == LogIndex.Zero
-        && Start.HardState is { Term.Value: 1, VotedFor.IsNone: true, Recovering: false };
+    public bool IsNew => Start.HardState is { Term.Value: 1, VotedFor.IsNone: true, Recovering: false };
+
+    /// <summary>Whether a new member starts from restored data.</summary>
+    public bool IsRestored => IsNew && Start.Snapshot.Index > LogIndex.Zero;
 
     /// <summary>
     /// Whether <see cref="State"/> is an empty placeholder. This happens when the state was lost and the Raft log no
@@ -220,7 +221,7 @@ public sealed record BootedStorage(
             var start = boot.Start with { Config = state.Config };
             if (
                 options.ForceNewCluster
-                && ForcedNewCluster.Entries(start, self, ForcedNewCluster.NewEpoch()) is { } forced
+                && ForcedNewCluster.Entries(start, self, ForcedNewCluster.EpochFor(state.View)) is { } forced
             )
             {
                 storage.Log.Persist([forced]);

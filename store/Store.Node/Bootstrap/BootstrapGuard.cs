@@ -17,11 +17,14 @@ namespace Store.Node.Bootstrap;
 /// <item>Member 3 starts an election. If member 2 received the vote request, it would vote for member 3, and the write
 /// would be lost.</item>
 /// </list>
+/// A restored member is guarded too. A peer that knows its client URLs belongs to an earlier restore with the same IDs,
+/// and would overwrite the restored data with its longer log.
 /// The guard is disabled once a leader is known. By then, the guard has already queried the leader, and all members
 /// will learn about the current incarnation of this member.
 /// </summary>
 sealed class BootstrapGuard(
     NodeOptions options,
+    bool isRestored,
     PeerNetwork network,
     ReplicaLoop loop,
     Action<Exception> failed,
@@ -113,7 +116,11 @@ sealed class BootstrapGuard(
             return false;
         // Published client URLs indicate an earlier bootstrap only until a leader is elected, because this member then
         // publishes its own client URLs.
-        if (!await loop.QueryAsync(replica => replica.LeaderChanges > 0))
+        if (await loop.QueryAsync(replica => replica.LeaderChanges > 0))
+            return true;
+        if (isRestored)
+            RestoredMembership.RequireFirstStart(options, self, url);
+        else
             ClusterJoin.RequireNew(options, self);
         return true;
     }

@@ -47,12 +47,31 @@ static class ClusterJoin
             OtherPeerUrls(options).Select(url => PeerMemberList.FetchAsync(tls, url, linearizable: false, linked.Token))
         );
         cancellationToken.ThrowIfCancellationRequested();
-        foreach (var response in responses)
+        foreach (var running in responses.Select(response => response.List).OfType<PeerMemberList>())
         {
-            if (response.List is { } running && running.ClusterId == first.ClusterId)
+            if (running.ClusterId == first.ClusterId)
                 RequireNew(options, running.Members.FirstOrDefault(member => member.Id == first.Self));
+            else
+                RequireNotAdded(options, running);
         }
         return first;
+    }
+
+    /// <summary>
+    /// Throws if a running cluster has added this member, which has no name there until it joins. Two such members
+    /// would otherwise bootstrap a second, empty cluster.
+    /// </summary>
+    static void RequireNotAdded(NodeOptions options, PeerMemberList running)
+    {
+        if (
+            running.Members.Any(member =>
+                member.Name.Length == 0 && PeerUrls.AreSame(member.PeerUrls, options.InitialAdvertisePeerUrls)
+            )
+        )
+            throw new BootException(
+                $"this member was added to the running cluster {running.ClusterId:x}, but would bootstrap another one;"
+                    + " start it with --initial-cluster-state=existing"
+            );
     }
 
     /// <summary>

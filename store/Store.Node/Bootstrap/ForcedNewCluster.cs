@@ -6,6 +6,8 @@ using Store.Raft;
 using Store.Raft.Hosting;
 using Store.Raft.Log;
 using Store.Raft.Membership;
+using Store.State.Links;
+using Store.State.Views;
 
 namespace Store.Node.Bootstrap;
 
@@ -24,7 +26,8 @@ namespace Store.Node.Bootstrap;
 public static class ForcedNewCluster
 {
     /// <summary>
-    /// Returns the entries to append to the log, or <c>null</c> if this member is already the only member.
+    /// Returns the entries to append to the log, or <c>null</c> if there is neither a member to remove nor a revision
+    /// to raise. The directory of a single member may be an old copy, so it needs a new revision too.
     /// </summary>
     /// <param name="epoch">The ID and the start time of the epoch that marks the possible loss of writes.</param>
     /// <exception cref="BootException">This member is not part of the stored membership.</exception>
@@ -41,7 +44,7 @@ public static class ForcedNewCluster
             changes.Add((ConfigChangeKind.Promote, new() { ID = self.Value }));
         foreach (var other in voters.Union(learners).Where(id => id != self).Order())
             changes.Add((ConfigChangeKind.Remove, new() { ID = other.Value }));
-        if (changes.Count == 0)
+        if (changes.Count == 0 && !RevisionJump.IsRequestedBy(epoch))
             return null;
 
         var last = start.Entries is [.., var entry] ? entry.Index : start.Snapshot.Index;
@@ -50,6 +53,10 @@ public static class ForcedNewCluster
         var removals = InitialMembership.Committed(term, after: recovery.Index, changes);
         return removals with { Entries = [recovery, .. removals.Entries] };
     }
+
+    /// <summary>A cluster with a link takes its revision from its source, or forks.</summary>
+    internal static Epoch EpochFor(StateView view) =>
+        view.Replication.Cluster is null ? RevisionJump.Request(NewEpoch()) : NewEpoch();
 
     internal static Epoch NewEpoch() =>
         new()

@@ -52,6 +52,18 @@ static class RestoredMembership
         BootstrapLog.DataNotice(logger, $"{difference}; using the restored membership");
     }
 
+    /// <summary>Throws if a peer's cluster has already had this member, before its directory was restored.</summary>
+    /// <param name="self">This member's entry in the peer's member list.</param>
+    public static void RequireFirstStart(NodeOptions options, ClusterMember self, string peerUrl)
+    {
+        if (self.ClientUrls.Length > 0)
+            throw new BootException(
+                $"{options.DataDirectory} was restored, but the member at {peerUrl} still has data from before this"
+                    + " restore and would overwrite it; restore that member too, or remove this one from its cluster and"
+                    + " add it again with an empty directory"
+            );
+    }
+
     /// <summary>
     /// Returns the members that are recorded in either the state or the Raft log. If a member was stopped before it
     /// started serving, it may not have applied or flushed its initial entries. In that case, only the log lists the

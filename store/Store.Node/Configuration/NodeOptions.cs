@@ -76,6 +76,10 @@ public record NodeOptions
 
     /// <summary>Whether to remove all other members at startup.</summary>
     public bool ForceNewCluster { get; init; }
+
+    /// <summary>Whether the member was started with --sites.</summary>
+    public virtual bool HasSites => false;
+
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
     public long MaxReadResponseBytes { get; init; } = 128 << 20;
 

@@ -27,7 +27,10 @@ public interface INode
 
     StateCondition Condition { get; }
 
-    /// <inheritdoc cref="Replica.IsReplaying"/>
+    /// <summary>
+    /// Whether the state must not be served yet, because it may be older than one that was served before, or awaits a
+    /// <see cref="State.Links.RevisionJump"/>.
+    /// </summary>
     bool IsReplaying { get; }
 
     /// <summary>

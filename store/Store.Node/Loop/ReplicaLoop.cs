@@ -13,6 +13,7 @@ using Store.State;
 using Store.State.Auth;
 using Store.State.Engine;
 using Store.State.Leases;
+using Store.State.Links;
 using Store.State.Replicas;
 using Store.State.StateMachines;
 using Store.State.Time;
@@ -95,7 +96,7 @@ public sealed class ReplicaLoop : INode, IDisposable
         view = new PublishedView(replica.State.View, options.RequestTimeout, time);
         status = new PublishedStatus(replica.Status, options.ElectionTimeout, time);
         condition = new PublishedCondition(logger);
-        isReplaying = replica.IsReplaying;
+        isReplaying = IsNotReady();
 
         var slowLeaderLog = new SlowLeaderLogger(time, options, logger);
         ticker = new ReplicaTicker(replica, slowLeaderLog, options, time, logger);
@@ -413,11 +414,13 @@ public sealed class ReplicaLoop : INode, IDisposable
         ApplyReporter.CountLeases(effects.Leases);
         if (effects.Published is { } published)
             PublishView(published);
-        isReplaying = replica.IsReplaying;
+        isReplaying = IsNotReady();
         // A client whose leadership transfer has completed must see the new leader.
         if (replica.Leader != Status.Leader)
             status.Publish(replica.Status);
     }
+
+    bool IsNotReady() => replica.IsReplaying || RevisionJump.IsPending(replica.State.View, options.HasSites);
 
     void PublishView(StateView published)
     {

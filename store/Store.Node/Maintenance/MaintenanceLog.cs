@@ -48,4 +48,7 @@ static partial class MaintenanceLog
             + " --standby-retention-bytes, the disk size or the memory limit"
     )]
     public static partial void ReleasingSlot(ILogger logger, string site, long revision, long limitBytes);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "raised the revision after a restore or recovery")]
+    public static partial void RevisionRaised(ILogger logger, long previousRevision, long revision);
 }

@@ -85,7 +85,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         var reply = HandshakeResponse.Parse(name =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
-        if (reply is not null && Cluster().FormerIncarnations.Contains(reply.Incarnation))
+        if (reply is not null && Cluster().Excludes(reply.Incarnation))
             reply = reply with { Result = HandshakeResult.FormerCluster };
         if (reply is { Result: HandshakeResult.Accepted, FeatureLevel: > FeatureLevels.Newest })
             reply = reply with { Result = HandshakeResult.UnsupportedVersion };

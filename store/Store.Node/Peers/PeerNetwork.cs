@@ -318,6 +318,7 @@ sealed class PeerNetwork : IAsyncDisposable
             HandshakeResult.UnknownMember =>
                 $"unknown member: member {response.Member} responded at the peer's address; check the peer URLs",
             HandshakeResult.RemovedMember => "removed member: this member was removed from the cluster",
+            HandshakeResult.FormerCluster when Cluster.IsOtherRestore(response.Incarnation) => OtherRestoreMessage,
             HandshakeResult.FormerCluster => Cluster.FormerIncarnations.Contains(response.Incarnation)
                 ? $"the peer {PreRestoreDataMessage}"
                 : $"this member {PreRestoreDataMessage}",
@@ -331,6 +332,10 @@ sealed class PeerNetwork : IAsyncDisposable
         level > Protocol.FeatureLevels.Newest
             ? Protocol.FeatureLevels.CheckCluster(level)!
             : "the peer's version does not support the cluster's feature level; upgrade the peer";
+
+    internal const string OtherRestoreMessage =
+        "this member and the peer have data from different restores; stop the one with the earlier data, clear its"
+        + " data directory, and restore it like the other members";
 
     internal const string PreRestoreDataMessage =
         "still has data from before the cluster was restored; stop it, clear its data directory, and restore it like"

@@ -112,7 +112,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return HandshakeResult.UnknownMember;
         if (network.Cluster.Removed.Contains(hello.From))
             return HandshakeResult.RemovedMember;
-        if (network.Cluster.FormerIncarnations.Contains(hello.Incarnation))
+        if (network.Cluster.Excludes(hello.Incarnation))
             return HandshakeResult.FormerCluster;
         if (hello.FeatureLevel > FeatureLevels.Newest)
             return HandshakeResult.UnsupportedVersion;
@@ -131,6 +131,8 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             HandshakeResult.UnknownMember =>
                 $"unknown member: the peer expected member {hello.To}, but this member is {network.Self}",
             HandshakeResult.RemovedMember => "removed member",
+            HandshakeResult.FormerCluster when network.Cluster.IsOtherRestore(hello.Incarnation) =>
+                PeerNetwork.OtherRestoreMessage,
             HandshakeResult.FormerCluster => $"the peer {PeerNetwork.PreRestoreDataMessage}",
             _ => PeerNetwork.DescribeUnsupported(hello.FeatureLevel),
         };

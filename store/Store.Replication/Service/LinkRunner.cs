@@ -4,6 +4,7 @@ using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.Replication.Sources;
 using Store.State.Keyspaces;
+using Store.State.Links;
 
 namespace Store.Replication.Service;
 
@@ -53,7 +54,7 @@ public sealed class LinkRunner(
     async Task SynchronizeAsync(ReplicationView replication)
     {
         var wanted = replication
-            .Links.Values.Where(link => link.Tenant == 0 || replication.Role == ClusterRole.Primary)
+            .Links.Values.Where(link => link.Tenant == 0 ? !RevisionJump.Owns(link) : replication.Role == ClusterRole.Primary)
             .ToDictionary(link => link.Tenant, link => JobOf(link, replication));
         foreach (
             var (tenant, (_, cancel, done)) in running

@@ -86,6 +86,9 @@ public sealed class SiteStartup(INode node, IChangeTarget target, SourceFactory 
 
     async Task JoinAsync(SiteOptions sites, CancellationToken stopping)
     {
+        // A restored cluster may still need its link to raise the revision.
+        while (node.IsReplaying)
+            await target.DelayAsync(RetryDelay / 10, stopping);
         var join = new JoinSites
         {
             Link = target.NewId(),

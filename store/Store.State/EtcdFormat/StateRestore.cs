@@ -27,10 +27,18 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
 
     /// <summary>
     /// The highest revision that the cluster being restored has already issued. The snapshot's revision is raised to
-    /// this value before <see cref="BumpRevision"/> is added. Otherwise, restoring the same snapshot twice would reuse
-    /// revisions.
+    /// this value before <see cref="BumpRevision"/> is added.
     /// </summary>
     public long AboveRevision { get; init; }
+
+    /// <summary>Whether <see cref="ClockRevisions.BumpFor"/> replaces <see cref="BumpRevision"/>.</summary>
+    public bool HasAutomaticBump { get; init; }
+
+    /// <summary>
+    /// The time from which to derive the revision, for data that no member starts on. The members of a cluster are
+    /// restored at different times, so they derive it together when they start.
+    /// </summary>
+    public long? NowMs { get; init; }
 
     /// <summary>
     /// Whether the rows were filtered by <see cref="BackendRange"/>. A partial state can be read but not compacted.
@@ -43,10 +51,9 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// <summary>
     /// The default options, which bump the revision by one billion and mark it as compacted. A restored cluster must
     /// not reuse revisions. Otherwise, clients that saw later revisions would wait forever or treat new changes as
-    /// already seen. One billion revisions cover more than a week at 1,500 writes per second. Marking the revision as
-    /// compacted forces every watcher to resync.
+    /// already seen. Marking the revision as compacted forces every watcher to resync.
     /// </summary>
-    public static readonly RestoreOptions Default = new(1_000_000_000, MarkCompacted: true);
+    public static readonly RestoreOptions Default = new(ClockRevisions.Bump, MarkCompacted: true);
 }
 
 /// <summary>Summarizes a completed restore.</summary>
@@ -218,12 +225,13 @@ public sealed class StateRestore
         var floor = Math.Max(snapshot, options.AboveRevision);
         // etcd does not limit its revision, so its snapshots may leave no room for later writes.
         var highest = RevisionLimits.HighestAfter(isOwnSnapshot ? snapshot : Math.Min(snapshot, Revision.MaxValue / 2));
-        if (options.BumpRevision > highest - floor)
+        var bump = options.HasAutomaticBump ? ClockRevisions.BumpFor(floor) : options.BumpRevision;
+        if (bump > highest - floor)
             throw new BackendFormatException(
-                $"cannot bump revision {floor} by {options.BumpRevision}; the result would exceed the maximum revision"
+                $"cannot bump revision {floor} by {bump}; the result would exceed the maximum revision"
                     + $" {highest}"
             );
-        var revision = floor + options.BumpRevision;
+        var revision = options.NowMs is { } nowMs ? ClockRevisions.Above(floor + bump, nowMs) : floor + bump;
         AddEpoch(options, snapshot, revision);
         if (options.MarkCompacted)
             compacted = revision;

@@ -87,6 +87,20 @@ public sealed record ClusterView(
     /// </summary>
     public ImmutableArray<ulong> FormerIncarnations { get; init; } = [];
 
+    /// <summary>
+    /// Returns whether an incarnation is that of another restore, with the same IDs as this restored cluster. Only the
+    /// high half counts, because <see cref="IncarnationRule"/> changes the other one in a running cluster.
+    /// </summary>
+    public bool IsOtherRestore(ulong incarnation) =>
+        !FormerIncarnations.IsEmpty
+        && Incarnation != 0
+        && incarnation != 0
+        && incarnation >> 32 != Incarnation >> 32
+        && !FormerIncarnations.Contains(incarnation);
+
+    /// <summary>Returns whether a member with the given incarnation has other data, despite the same IDs.</summary>
+    public bool Excludes(ulong incarnation) => FormerIncarnations.Contains(incarnation) || IsOtherRestore(incarnation);
+
     /// <summary>Whether a NOSPACE alarm is active.</summary>
     public bool IsFull => Alarms.Any(static alarm => alarm.Alarm == AlarmType.Nospace);
 

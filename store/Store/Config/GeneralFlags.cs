@@ -118,8 +118,8 @@ static class GeneralFlags
         Boolean(
                 "force-new-cluster",
                 "false",
-                "Remove all other members at startup to recover from permanent quorum loss (unsafe). Remove this flag"
-                    + " afterward."
+                "Remove all other members at startup to recover from permanent quorum loss (unsafe), and raise the"
+                    + " revision so that watchers resync. Remove this flag afterward."
             )
             .WithApply((options, flag) => options with { ForceNewCluster = flag.Boolean }),
         Text(

@@ -36,6 +36,8 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>The sites that hold the cluster's data, or <c>null</c> if it has no standby and is none.</summary>
     public SiteOptions? Sites { get; init; }
 
+    public override bool HasSites => Sites is not null;
+
     /// <summary>The etcd cluster that this cluster follows, or <c>null</c> if it is not a shadow.</summary>
     public ShadowOptions? Shadow { get; init; }
 

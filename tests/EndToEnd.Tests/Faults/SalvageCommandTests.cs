@@ -41,7 +41,7 @@ public sealed class SalvageCommandTests
         Assert.Equal(expected, found.Count);
         Assert.All(found.Kvs, each => Assert.Equal(ValueOf(each.Key.ToStringUtf8()), each.Value));
         Assert.Equal((expected, expected == Keys), ((int)report["recovered"]!["keys"]!, (bool)report["complete"]!));
-        Assert.Equal(expected < Keys, found.Header.Revision > 1_000_000_000);
+        Assert.True(found.Header.Revision > 1_000_000_000);
         var leases = await new Lease.LeaseClient(member.Channel).LeaseLeasesAsync(new(), cancellationToken: Token);
         var roles = await new Auth.AuthClient(member.Channel).RoleListAsync(new(), cancellationToken: Token);
         Assert.Equal((7, "reader"), (Assert.Single(leases.Leases).ID, Assert.Single(roles.Roles)));

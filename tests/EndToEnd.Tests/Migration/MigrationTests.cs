@@ -91,7 +91,8 @@ public sealed class MigrationTests : IDisposable
         await RestoreAsync(store, store[0], "old");
         await StartAsync(store);
         var header = (await EtcdctlJsonAsync(store[0], "get", "later")).GetProperty("header");
-        Assert.Equal(newest - 1 + 1_000_000_000, header.GetProperty("revision").GetInt64());
+        var revision = header.GetProperty("revision").GetInt64();
+        Assert.InRange(revision, newest + 1_000_000_000, 1L << 53);
         using var watch = new Watch.WatchClient(store[0].Channel).Watch(cancellationToken: Token);
         await watch.RequestStream.WriteAsync(
             new()
@@ -101,7 +102,7 @@ public sealed class MigrationTests : IDisposable
             Token
         );
         while (await watch.ResponseStream.MoveNext(Token) && !watch.ResponseStream.Current.Canceled) { }
-        Assert.Equal(newest - 1 + 1_000_000_000, watch.ResponseStream.Current.CompactRevision);
+        Assert.Equal(revision, watch.ResponseStream.Current.CompactRevision);
     }
 
     public void Dispose() => Directory.Delete(directory, recursive: true);

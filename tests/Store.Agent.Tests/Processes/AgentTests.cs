@@ -66,10 +66,9 @@ public sealed class AgentTests : IDisposable
             Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancellationToken));
         }
 
-        Assert.Equal(
-            ("2", last + 1_000_000_000),
-            await ReadRestoredAsync("key-7", cancellationToken, $"--encryption-key-file={keyFile}")
-        );
+        var latest = await ReadRestoredAsync("key-7", cancellationToken, $"--encryption-key-file={keyFile}");
+        Assert.Equal("2", latest.Value);
+        Assert.InRange(latest.Revision, last + 1_000_000_000, 1L << 53);
         Assert.Equal(
             ("1", earlier),
             await ReadRestoredAsync(

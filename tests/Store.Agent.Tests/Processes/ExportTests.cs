@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
@@ -59,7 +60,8 @@ public sealed class ExportTests : IDisposable
         await using var etcd = await StartEtcdAsync();
         Assert.Equal("leased\nkept\nplain\nwanted\n", await EtcdctlAsync(etcd, Root, "get", "", "--prefix"));
         Assert.Contains("[leased]", await EtcdctlAsync(etcd, Root, "lease", "timetolive", "77", "--keys"));
-        Assert.Contains($"\"Revision\" : {last + Bump}\n", await EtcdctlAsync(etcd, Root, "get", "x", "-w=fields"));
+        var read = JsonNode.Parse(await EtcdctlAsync(etcd, Root, "get", "x", "-w=json"))!;
+        Assert.InRange((long)read["header"]!["revision"]!, last + Bump, 1L << 53);
         Assert.NotEqual(0, (await Etcdctl.RunAsync("3.5", etcd[0].Endpoint, ["get", "plain"])).ExitCode);
     }
 
@@ -88,7 +90,12 @@ public sealed class ExportTests : IDisposable
         var resumed = new WatchCreateRequest { Key = ByteString.CopyFromUtf8("key"), StartRevision = observed + 1 };
         await watch.RequestStream.WriteAsync(new() { CreateRequest = resumed }, Token);
         var canceled = await watch.ResponseStream.ReadAllAsync(Token).FirstAsync(response => response.Canceled, Token);
-        Assert.Equal(observed + Bump, canceled.CompactRevision);
+        Assert.InRange(canceled.CompactRevision, observed + 2, 1L << 53);
+
+        // The etcd cluster has left no backup.
+        File.Delete(Output);
+        var again = JsonNode.Parse((await ExportAsync($"--backup-set={set}", "-w=json")).Succeeded().Output)!;
+        Assert.InRange((long)again["revision"]!, canceled.CompactRevision + 1_000, 1L << 53);
     }
 
     [Fact]

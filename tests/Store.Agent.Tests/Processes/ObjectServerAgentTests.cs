@@ -35,7 +35,7 @@ public abstract class ObjectServerAgentContract : IDisposable
         }
 
         proxy.FaultRate = 0;
-        Assert.Equal(("199", last + 1_000_000_000), await ReadRestoredAsync(server, proxy.Url));
+        Assert.Equal(("199", last), await ReadRestoredAsync(server, proxy.Url));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public abstract class ObjectServerAgentContract : IDisposable
             last = await PutAsync(cluster[0], "final");
             await agent.WaitForRevisionAsync(last, Cancellation);
         }
-        Assert.Equal(("final", last + 1_000_000_000), await ReadRestoredAsync(server, proxy.Url));
+        Assert.Equal(("final", last), await ReadRestoredAsync(server, proxy.Url));
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ public abstract class ObjectServerAgentContract : IDisposable
             new() { Key = ByteString.CopyFromUtf8("key") },
             cancellationToken: Cancellation
         );
-        return (Assert.Single(found.Kvs).Value.ToStringUtf8(), found.Header.Revision);
+        return (Assert.Single(found.Kvs).Value.ToStringUtf8(), found.Kvs[0].ModRevision);
     }
 
     public void Dispose()

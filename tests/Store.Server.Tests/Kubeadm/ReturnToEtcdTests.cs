@@ -83,7 +83,7 @@ public sealed class ReturnToEtcdTests : IDisposable
         await etcd.WaitUntilReadyAsync(Token);
 
         var header = (await etcd[0].StatusAsync(Token)).Header;
-        Assert.Equal(2 + earlierBump + 1_000_000_000, header.Revision);
+        Assert.Equal((await restored[0].StatusAsync(Token)).Header.Revision + 1_000_000_000, header.Revision);
         Assert.Equal(plan.ClusterId, header.ClusterId);
         Assert.Equal("key\nvalue\n", await RunAsync(etcd[0], "get", "key"));
         await RunAsync(store, "put", "key", "other");

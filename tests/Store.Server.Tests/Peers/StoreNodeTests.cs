@@ -362,6 +362,17 @@ public sealed class StoreNodeTests
         Assert.DoesNotContain('\n', lost.Message);
     }
 
+    [Fact]
+    public async Task An_added_member_does_not_bootstrap_a_second_cluster()
+    {
+        await using var cluster = await StartAsync(1, spare: 1);
+        var leader = await cluster.LeaderAsync();
+        await PutAsync(leader, "key", "v");
+        var added = new Member { ID = 7, PeerURLs = { cluster.Url(1) } };
+        Assert.Equal(StoreError.None, (await ChangeMembershipAsync(leader, ConfigChangeKind.AddLearner, added)).Error);
+        await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync(1, cluster.Options(1, [0, 1])));
+    }
+
     /// <summary>If the member bootstrapped again, it would vote as if it had never acknowledged any entry.</summary>
     [Theory]
     [InlineData(InitialClusterState.New)]

@@ -44,17 +44,17 @@ static class RecoveryReport
     )
     {
         output.WriteLine(
-            $"{"MEMBER", -12} {"TERM", 6} {"INDEX", 12} {"REVISION", 12} {"KEYS", 10}  {"LAST WRITE", -20}  DIRECTORY"
+            $"{"MEMBER", -12} {"TERM", 6} {"INDEX", 12} {"REVISION", 16} {"KEYS", 10}  {"LAST WRITE", -20}  DIRECTORY"
         );
         foreach (var one in candidates)
         {
             output.WriteLine(
-                $"{one.Name, -12} {one.LastTerm, 6} {one.LastIndex, 12} {one.Revision, 12} {one.Keys, 10}"
+                $"{one.Name, -12} {one.LastTerm, 6} {one.LastIndex, 12} {one.Revision, 16} {one.Keys, 10}"
                     + $"  {InspectionReport.FormatTime(one.LastWrite), -20}  {one.Directory}"
             );
         }
         foreach (var (directory, _) in unusable)
-            output.WriteLine($"{"(unusable)", -12} {"-", 6} {"-", 12} {"-", 12} {"-", 10}  {"-", -20}  {directory}");
+            output.WriteLine($"{"(unusable)", -12} {"-", 6} {"-", 12} {"-", 16} {"-", 10}  {"-", -20}  {directory}");
         foreach (var (_, reason) in unusable)
             output.WriteLine($"Unusable: {reason}");
         if (unusable.Count > 0 && candidates.Count > 0)

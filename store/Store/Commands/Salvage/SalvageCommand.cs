@@ -52,8 +52,8 @@ static class SalvageCommand
         BumpRevision = Value(
             "--bump-revision",
             "N",
-            "Amount to add to the revision. The new revision is marked as compacted. Defaults to 1000000000 if clients"
-                + " may have observed lost writes, and to 0 otherwise."
+            "Minimum amount to add to the revision, which is raised and compacted as in a restore. 0 keeps the revision"
+                + " and the history."
         );
 
     static readonly Option<bool> Quarantine = Switch(
@@ -108,7 +108,6 @@ static class SalvageCommand
 
     static SalvageReport WriteMember(DirectorySalvage salvage, ParseResult parsed)
     {
-        var view = salvage.State.View;
         var losses = salvage.State.Losses;
         var member = MemberOf(salvage, parsed);
         var (clusterId, self, members) = InitialMembership.FromOptions(member);
@@ -116,13 +115,13 @@ static class SalvageCommand
         // --initial-cluster flag that still lists the former members.
         var first = InitialMembership.Entries(members);
         first = first with { HardState = first.HardState!.Value with { Term = new Term(2) } };
-        // The cluster may have acknowledged writes that never reached the salvaged member.
-        var mayLackWrites = !losses.IsEmpty || view.Cluster.Members.Count != 1;
-        var bump = parsed.GetNumber(BumpRevision) ?? (mayLackWrites ? RestoreOptions.Default.BumpRevision : 0);
+        // Clients may have observed later writes, on another member or on the result of an earlier salvage.
+        var bump = parsed.GetNumber(BumpRevision) ?? RestoreOptions.Default.BumpRevision;
         var options = new RestoreOptions(bump, MarkCompacted: bump > 0 || !losses.IsEmpty)
         {
             FormerLeases = losses.IsEmpty ? null : [],
             IsSalvaged = true,
+            HasAutomaticBump = !parsed.IsSpecified(BumpRevision),
         };
         var restored = salvage.WriteMember(new(clusterId, self), first, options);
         return new(salvage, new(clusterId, self), members[0], restored, options.MarkCompacted);

@@ -99,11 +99,11 @@ sealed record SalvageReport(
         if (View.Cluster.Members.Count > 1)
             yield return $"The source was one of {View.Cluster.Members.Count} members. The other members may have later"
                 + $" writes, so salvage each of them and compare the reports.";
-        if (View.Cluster.Members.Count > 1 && Losses.IsEmpty && IsCompacted)
+        if (Losses.IsEmpty && IsCompacted)
         {
             yield return "No data was lost from this directory, but clients may have observed later writes, so the"
                 + " revision was bumped.";
-            yield return "If no member had later writes, salvage again with --bump-revision 0 to keep the history.";
+            yield return "If there were no later writes, salvage again with --bump-revision 0 to keep the history.";
         }
         if (HadCorruptAlarm)
             yield return "This member had a CORRUPT alarm. If possible, use another member's data instead.";
@@ -112,7 +112,7 @@ sealed record SalvageReport(
     IEnumerable<string> Result() =>
         [
             $"{Salvage.Output}: {Identity}, named {Member.Name}, at {string.Join(',', Member.PeerUrls)}",
-            IsCompacted ? $"The new revision is {Restored.Revision}. It is marked as compacted so that watchers resync."
+            IsCompacted ? $"The new revision is at least {Restored.Revision}. It is marked as compacted so that watchers resync."
             : View.CompactionPoints.Highest > View.HistoryFloors.Lowest
                 ? $"The revision is {Restored.Revision}, and the history before {View.CompactionPoints.Highest} is"
                     + $" removed."

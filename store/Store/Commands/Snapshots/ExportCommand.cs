@@ -23,7 +23,8 @@ static class ExportCommand
     const string Description = """
         Write an etcd snapshot file from the agent's backups, without a running member.
         The file contains the keys, leases, users and roles of the recovery point, and is not encrypted. Its
-        revision is above that of every backup at the location and is marked as compacted, so that watchers resync.
+        revision is above those of the backups and of earlier exports, and is marked as compacted, so that watchers
+        resync.
         """;
 
     static readonly Argument<string> Output = new("FILE") { Description = "Snapshot file to create." };
@@ -109,11 +110,12 @@ static class ExportCommand
         }
     }
 
-    /// <summary>After an earlier restore, clients have observed the revisions of a later backup set.</summary>
+    /// <summary>Clients may have observed the revisions of a later backup set, or of an earlier export.</summary>
     static RestoreOptions AboveAllBackups(RestoreOptions options, CatalogContent content) =>
         options with
         {
             AboveRevision = Math.Max(options.AboveRevision, content.Backups.Max(backup => backup.To)),
+            NowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         };
 
     static StagedDataDirectory Restore(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options, string path)

@@ -16,20 +16,19 @@ static class RevisionOptions
     public static readonly Option<string> Bump = Value(
             "--bump-revision",
             "N",
-            "Amount to add to the revision so that no revision is reused. A restore also accepts 0, and then continues"
-                + " from the snapshot's revision.",
-            RestoreOptions.Default.BumpRevision
+            "Minimum amount to add to the revision. The revision also rises to a value that derives from the time, so"
+                + " that none is reused. A restore also accepts 0, and then continues from the snapshot's revision."
         ),
         Above = Value(
             "--above-revision",
             "N",
-            "Highest revision that clients are known to have observed. The revision is raised to at least this value"
-                + " before --bump-revision is added."
+            "Highest revision that clients are known to have observed, for a restore after a clock was wrong. The"
+                + " revision is raised to at least this value before --bump-revision is added."
         );
 
     public static RestoreOptions Read(ParseResult parsed)
     {
-        var bump = parsed.GetNumber(Bump)!.Value;
+        var bump = parsed.GetNumber(Bump) ?? RestoreOptions.Default.BumpRevision;
         var mark = parsed.GetResult(MarkCompacted) is { Implicit: false } ? parsed.GetValue(MarkCompacted) : bump > 0;
         if (bump > 0 != mark)
             throw new ConfigurationException(
@@ -42,6 +41,6 @@ static class RevisionOptions
                 "--above-revision requires a --bump-revision greater than 0, so that the restored revision differs from"
                     + " every revision that clients have observed"
             );
-        return new(bump, mark) { AboveRevision = above };
+        return new(bump, mark) { AboveRevision = above, HasAutomaticBump = above == 0 && !parsed.IsSpecified(Bump) };
     }
 }

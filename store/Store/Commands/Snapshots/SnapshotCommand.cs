@@ -20,6 +20,7 @@ static class SnapshotCommand
         Restore every member from the same file or to the same revision, with the same --initial-cluster,
         --initial-cluster-token, --bump-revision and --above-revision. Then start each member with the same
         member flags that you used to restore it. This command accepts and ignores all other member flags.
+        Before it serves, the new cluster raises its revision above those of all earlier restores.
         """;
 
     static readonly Argument<string> StatusFile = new("FILE")

@@ -66,6 +66,7 @@ static class SnapshotReport
             _ => (plan is null ? "" : Describe(plan) + "\n")
                 + $"restored {directory} for {member}: {restored.Rows} rows and {restored.Leases} leases; the revision"
                 + $" was {restored.SnapshotRevision} and is now {restored.Revision}"
+                + (restored.Revision > restored.SnapshotRevision ? ", until the cluster raises it at its start" : "")
                 + (restored.DroppedAlarms > 0 ? $"; dropped {restored.DroppedAlarms} alarms of the former members" : "")
                 + string.Concat(DescribeTenants(restored).Select(line => "\n" + line)),
         };

@@ -1,0 +1,58 @@
+using Microsoft.Extensions.Logging;
+using Store.Node.Bootstrap;
+using Store.Node.Configuration;
+using Store.Node.Loop;
+using Store.State;
+using Store.State.Links;
+
+namespace Store.Node.Maintenance;
+
+/// <summary>Proposes the commands of a <see cref="RevisionJump"/> whenever one is pending.</summary>
+sealed class RevisionJumpRunner(NodeOptions options, INode node, TimeProvider time, ILogger logger)
+{
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+
+    bool IsPending => RevisionJump.IsPending(node.View, options.HasSites);
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        var due = new SemaphoreSlim(0);
+        node.Published += _ =>
+        {
+            if (IsPending && due.CurrentCount == 0)
+                due.Release();
+        };
+        while (true)
+        {
+            while (IsPending)
+                if (!await TryStepAsync(stopping))
+                    await Task.Delay(RetryDelay, time, stopping);
+            await due.WaitAsync(stopping);
+        }
+    }
+
+    public async Task WaitUntilDoneAsync(CancellationToken stopping)
+    {
+        while (IsPending)
+            await Task.Delay(RetryDelay, time, stopping);
+    }
+
+    async Task<bool> TryStepAsync(CancellationToken stopping)
+    {
+        // After a restart, the state may precede a jump that is complete in the log.
+        if (await node.ReadIndexAsync(stopping) != StoreError.None)
+            return false;
+        var view = node.View;
+        if (
+            !RevisionJump.IsPending(view, options.HasSites)
+            || RevisionJump.Next(view, node.IsLeader, ForcedNewCluster.NewEpoch()) is not { } command
+        )
+            return false;
+        var reply = await node.ProposeAsync(new() { Replication = command }).WaitAsync(stopping);
+        if (reply is not { Error: StoreError.None, Result.Error: StoreError.None })
+            return false;
+        if (command.Step?.Batch is { } batch)
+            MaintenanceLog.RevisionRaised(logger, view.Revision.Value, batch.Revision);
+        return true;
+    }
+}

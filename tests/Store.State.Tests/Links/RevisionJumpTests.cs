@@ -1,0 +1,161 @@
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
+using Store.Protocol.Replication;
+using Store.Raft.Membership;
+using Store.State.Links;
+using Store.State.Mvcc;
+using Xunit;
+
+namespace Store.State.Tests;
+
+public sealed class RevisionJumpTests
+{
+    const long NowMs = 1_800_000_000_000;
+
+    static readonly long Expected = ClockRevisions.Above(2, NowMs);
+
+    [Fact]
+    public void A_restored_cluster_continues_at_the_clock_revision_with_the_same_data()
+    {
+        var original = TenantSteps.Start();
+        original.Create("shop");
+        original.GrantAs("root", 7);
+        original.PutAs("root", "key", lease: 7);
+        var restored = Start(original.Restored());
+        var (data, auth) = (restored.Dump(), restored.View.Auth);
+
+        Jump(restored);
+
+        Assert.Equal((Expected, data), (restored.View.Revision.Value, restored.Dump()));
+        Assert.Same(auth, restored.View.Auth);
+        Assert.NotNull(restored.State.FindLease(new(7)));
+        Assert.Equal(Expected, restored.View.CompactionPoints.Lowest);
+        Assert.Equal(Expected, RevisionJump.FirstRevision(restored.View.Replication, restored.View.Replication.Epochs[0]));
+        Assert.Equal(StoreError.None, restored.PutAs("root", "key"));
+        Assert.Equal(Expected + 1, restored.Restored(new(BumpRevision: 0, MarkCompacted: false)).View.Revision.Value);
+    }
+
+    [Fact]
+    public void A_jump_survives_a_restart_and_a_repeated_command_at_every_step_and_reads_the_clock_once()
+    {
+        var machine = Start(WithKey().Restored());
+        for (var nowMs = NowMs - 1; IsPending(machine); nowMs++)
+        {
+            var command = Next(machine, nowMs)!;
+            Assert.Equal(StoreError.None, Run(machine, command));
+            Run(machine, command);
+            machine.Reopen();
+            Assert.Equal(IsPending(machine), machine.Put("key").Error != StoreError.None);
+        }
+        Assert.Equal(Expected + 1, machine.View.Revision.Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_delayed_first_command_does_not_leave_a_link_behind(bool hadSites)
+    {
+        var machine = Start((hadSites ? SiteMachine.Primary("a").Machine : WithKey()).Restored());
+        var delayed = Next(machine, NowMs)!;
+        Jump(machine);
+        Run(machine, delayed);
+        Jump(machine);
+        Assert.Null(machine.View.Replication.Cluster);
+        Assert.Equal(StoreError.None, machine.Put("key").Error);
+    }
+
+    [Fact]
+    public void Only_the_leader_begins_and_any_member_continues()
+    {
+        var machine = Start(WithKey().Restored());
+        Assert.Null(RevisionJump.Next(machine.View, isLeader: false, SiteMachine.NewEpoch()));
+        Run(machine, Next(machine, NowMs)!);
+        Assert.NotNull(RevisionJump.Next(machine.View, isLeader: false, SiteMachine.NewEpoch()));
+    }
+
+    [Fact]
+    public void A_restore_that_keeps_the_revision_does_not_jump() =>
+        Assert.All(
+            [WithKey(), SiteMachine.Primary("a").Machine],
+            machine => Assert.False(IsPending(Start(machine.Restored(new(BumpRevision: 0, MarkCompacted: false)))))
+        );
+
+    [Fact]
+    public void A_cluster_that_an_earlier_version_has_served_does_not_jump()
+    {
+        var machine = Start(WithKey().Restored());
+        machine.Run(
+            new()
+            {
+                MemberAttributes = new() { MemberId = 1, ClientUrls = { "http://a:2379" } },
+            }
+        );
+        Assert.False(IsPending(machine));
+        machine.Run(new() { Recovery = SiteMachine.NewEpoch() });
+        Assert.False(IsPending(machine));
+    }
+
+    [Fact]
+    public void A_recovery_jumps_once_the_CORRUPT_alarm_is_cleared()
+    {
+        var machine = Start(WithKey());
+        SetAlarm(AlarmRequest.Types.AlarmAction.Activate);
+        machine.Run(new() { Recovery = RevisionJump.Request(SiteMachine.NewEpoch()) });
+        Assert.False(IsPending(machine));
+        SetAlarm(AlarmRequest.Types.AlarmAction.Deactivate);
+        Jump(machine);
+        Assert.Equal(Expected, machine.View.Revision.Value);
+
+        void SetAlarm(AlarmRequest.Types.AlarmAction action) =>
+            machine.Run(
+                new()
+                {
+                    Alarm = new() { Action = action, Alarm = AlarmType.Corrupt },
+                }
+            );
+    }
+
+    [Fact]
+    public void A_clone_of_a_site_jumps_without_outranking_the_original()
+    {
+        var primary = SiteMachine.Primary("a");
+        var clone = Start(primary.Machine.Restored());
+        Assert.False(RevisionJump.IsPending(clone.View, hasSites: true));
+
+        Jump(clone);
+
+        Assert.Equal(Expected, clone.View.Revision.Value);
+        Assert.True(Ranks.Outranks(primary.Own.Latest, clone.View.Replication.Latest));
+        Assert.Empty(clone.View.Replication.Record.Slots);
+        primary.Contact(new SiteMachine("b", clone));
+        Assert.Equal(ClusterRole.Primary, primary.Own.Role);
+    }
+
+    static Machine WithKey()
+    {
+        var machine = new Machine();
+        machine.Put("key");
+        return machine;
+    }
+
+    static Machine Start(Machine machine)
+    {
+        machine.Change(ConfigChangeKind.AddVoter, 1, "http://a:2380");
+        machine.Run(new() { Incarnation = new() { Value = SiteMachine.NewEpoch().Id } });
+        return machine;
+    }
+
+    static bool IsPending(Machine machine) => RevisionJump.IsPending(machine.View, hasSites: false);
+
+    static ReplicationCommand? Next(Machine machine, long nowMs) =>
+        RevisionJump.Next(machine.View, isLeader: true, new Epoch(SiteMachine.NewEpoch()) { PromotedTimeMs = nowMs });
+
+    static StoreError Run(Machine machine, ReplicationCommand command) =>
+        machine.Run(new() { Replication = command }).Error;
+
+    static void Jump(Machine machine)
+    {
+        while (IsPending(machine))
+            Assert.Equal(StoreError.None, Run(machine, Next(machine, NowMs)!));
+    }
+}
