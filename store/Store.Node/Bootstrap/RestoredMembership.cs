@@ -59,8 +59,8 @@ static class RestoredMembership
         if (self.ClientUrls.Length > 0)
             throw new BootException(
                 $"{options.DataDirectory} was restored, but the member at {peerUrl} still has data from before this"
-                    + " restore and would overwrite it; restore that member too, or remove this one from its cluster and"
-                    + " add it again with an empty directory"
+                    + " restore and would overwrite it; restore that member too, or remove this one from its cluster"
+                    + " and add it again with an empty directory"
             );
     }
 

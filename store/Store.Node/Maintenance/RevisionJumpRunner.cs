@@ -48,10 +48,10 @@ sealed class RevisionJumpRunner(NodeOptions options, INode node, TimeProvider ti
             || RevisionJump.Next(view, node.IsLeader, ForcedNewCluster.NewEpoch()) is not { } command
         )
             return false;
-        var reply = await node.ProposeAsync(new() { Replication = command }).WaitAsync(stopping);
+        var reply = await node.ProposeAsync(command).WaitAsync(stopping);
         if (reply is not { Error: StoreError.None, Result.Error: StoreError.None })
             return false;
-        if (command.Step?.Batch is { } batch)
+        if (command.Replication?.Step?.Batch is { } batch)
             MaintenanceLog.RevisionRaised(logger, view.Revision.Value, batch.Revision);
         return true;
     }

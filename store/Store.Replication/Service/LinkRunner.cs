@@ -54,7 +54,9 @@ public sealed class LinkRunner(
     async Task SynchronizeAsync(ReplicationView replication)
     {
         var wanted = replication
-            .Links.Values.Where(link => link.Tenant == 0 ? !RevisionJump.Owns(link) : replication.Role == ClusterRole.Primary)
+            .Links.Values.Where(link =>
+                link.Tenant == 0 ? !RevisionJump.Owns(link) : replication.Role == ClusterRole.Primary
+            )
             .ToDictionary(link => link.Tenant, link => JobOf(link, replication));
         foreach (
             var (tenant, (_, cancel, done)) in running

@@ -228,8 +228,7 @@ public sealed class StateRestore
         var bump = options.HasAutomaticBump ? ClockRevisions.BumpFor(floor) : options.BumpRevision;
         if (bump > highest - floor)
             throw new BackendFormatException(
-                $"cannot bump revision {floor} by {bump}; the result would exceed the maximum revision"
-                    + $" {highest}"
+                $"cannot bump revision {floor} by {bump}; the result would exceed the maximum revision" + $" {highest}"
             );
         var revision = options.NowMs is { } nowMs ? ClockRevisions.Above(floor + bump, nowMs) : floor + bump;
         AddEpoch(options, snapshot, revision);

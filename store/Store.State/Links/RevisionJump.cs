@@ -29,7 +29,7 @@ public static class RevisionJump
     /// <summary>A recovery by version 0.1.0 lacks this mark, and its cluster may have served for a long time.</summary>
     public static bool IsRequestedBy(Epoch recovery) => recovery.StartRevisionTimeMs != 0;
 
-    /// <summary>Returns whether a link is that of a jump. A migration's link has an identity once it has data.</summary>
+    /// <summary>Returns whether a link is that of a jump. A migration's link is copying or has an identity.</summary>
     public static bool Owns(LinkState link) =>
         link is { Tenant: 0, Link: { Site: "", Source: null, Identity: null, Stage: not LinkStage.Copying } };
 
@@ -38,20 +38,36 @@ public static class RevisionJump
     /// administrator must be able to clear it.
     /// </summary>
     /// <param name="hasSites">Whether the member has sites. Data that had sites before then forks instead.</param>
-    public static bool IsPending(StateView view, bool hasSites) =>
-        (view.Replication.Cluster is { } link ? Owns(link) : IsDue(view) && !(hasSites && view.Replication.Latest is not null))
-        && !view.Cluster.IsCorrupt;
+    public static bool IsPending(StateView view, bool hasSites)
+    {
+        if (view.Cluster.IsCorrupt)
+            return false;
+        if (view.Replication.Cluster is { } link)
+            return Owns(link);
+        if (hasSites)
+            return view.Replication.Latest is null && (IsDue(view) || HasJustJumped(view));
+        return IsDue(view);
+    }
 
     /// <summary>Returns the next command of a pending jump, or <c>null</c> if this member must wait.</summary>
     /// <param name="isLeader">Only the leader begins, because a repeated first command would start over.</param>
     /// <param name="next">A random ID and the current time.</param>
-    public static ReplicationCommand? Next(StateView view, bool isLeader, Epoch next)
+    public static Command? Next(StateView view, bool isLeader, Epoch next)
     {
-        var replication = view.Replication;
-        if (replication.Cluster is not { } link)
-            return isLeader && replication.Epochs[^1].Id != 0 ? new() { Join = new() { Link = next.Id } } : null;
+        if (view.Replication.Cluster is { } link)
+            return new() { Replication = Continue(view, link, next) };
+        if (!isLeader || view.Replication.Epochs[^1].Id == 0)
+            return null;
+        // A restored cluster that gets sites must wait for them, which it does only if its last epoch is a repair.
+        return HasJustJumped(view)
+            ? new() { Recovery = next }
+            : new() { Replication = new() { Join = new() { Link = next.Id } } };
+    }
+
+    static ReplicationCommand Continue(StateView view, LinkState link, Epoch next)
+    {
         // A delayed first command has followed the jump.
-        if (replication.Role == ClusterRole.Primary)
+        if (view.Replication.Role == ClusterRole.Primary)
             return new() { Request = new() { Cancel = new() { Remove = true } } };
         if (link.Link.Stage == LinkStage.Monitoring)
             return Step(link, new() { Adopt = Target(view, next.PromotedTimeMs) });
@@ -60,7 +76,13 @@ public static class RevisionJump
         if (link.Link.Intent != LinkIntent.SwitchOver)
             return new() { Request = new() { Promote = new() } };
         return link.Link.IsFencing
-            ? Step(link, new() { Promote = new() { Attempt = link.Link.Attempt, Epoch = next } })
+            ? Step(
+                link,
+                new()
+                {
+                    Promote = new() { Attempt = link.Link.Attempt, Epoch = next },
+                }
+            )
             : Step(link, new() { BeginFencing = link.Link.Attempt });
     }
 
@@ -73,20 +95,27 @@ public static class RevisionJump
             : restore.InitialRevision;
 
     /// <summary>
-    /// A restored member publishes its client URLs after the jump, so a cluster that has any was started by version
-    /// 0.1.0 and is serving. A restore that keeps the revision continues the history. A cluster without any write
-    /// cannot follow a link without discarding its epochs.
+    /// A restore that keeps the revision continues the history. A cluster without any write cannot follow a link
+    /// without discarding its epochs.
     /// </summary>
     static bool IsDue(StateView view) =>
         view.Replication.Epochs is [.., { Rank: null } last]
         && last.InitialRevision > Revision.Initial.Value
         && last.Cause switch
         {
-            EpochCause.Restore or EpochCause.Salvage => last.InitialRevision > last.StartRevision
-                && view.Cluster.Members.Values.All(member => member.ClientUrls.IsDefaultOrEmpty),
+            EpochCause.Restore or EpochCause.Salvage => last.InitialRevision > last.StartRevision && !HasServed(view),
             EpochCause.Recovery => IsRequestedBy(last) && view.Cluster.Members.Count == 1,
             _ => false,
         };
+
+    static bool HasJustJumped(StateView view) =>
+        view.Replication.Epochs
+            is [.., { Cause: EpochCause.Restore or EpochCause.Salvage }, { Cause: EpochCause.Switchover }]
+        && !HasServed(view);
+
+    /// <summary>A member publishes its client URLs before it serves: after the jump, or at once in 0.1.0.</summary>
+    static bool HasServed(StateView view) =>
+        view.Cluster.Members.Values.Any(member => !member.ClientUrls.IsDefaultOrEmpty);
 
     /// <summary>
     /// The switchover would outrank the primary of data that had sites. Such data therefore gets the rank of a clone

@@ -7,7 +7,7 @@ namespace Store.State.Mvcc;
 /// </summary>
 public static class ClockRevisions
 {
-    /// <summary>Separates data from the later writes of its cluster, for over a week at 1,500 writes a second.</summary>
+    /// <summary>Separates data from its cluster's later writes, for a week at 1,500 writes a second.</summary>
     public const long Bump = 1_000_000_000;
 
     /// <summary>
@@ -24,7 +24,7 @@ public static class ClockRevisions
 
     const long PerMs = 1_000;
 
-    /// <summary>The rate without a usable clock. It is lower, because each such start adds to the previous ones.</summary>
+    /// <summary>The rate without a usable clock. It is lower, because such starts add up.</summary>
     const long FallbackPerMs = 10;
 
     /// <summary>About 31 years. Any tenant can be imported from below that limit, which is also below 2^53.</summary>

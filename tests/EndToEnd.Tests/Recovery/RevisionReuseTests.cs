@@ -6,6 +6,7 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>Starts clusters from the same data repeatedly, and resumes the watch of each on the next one.</summary>
+[Tier2]
 public sealed class RevisionReuseTests
 {
     static readonly ByteString Key = ByteString.CopyFromUtf8("key");
@@ -55,7 +56,9 @@ public sealed class RevisionReuseTests
         for (var i = 0; i < 2; i++)
         {
             if (repair == "salvage")
-                Shell.Run(member.Program, "salvage", "--data-dir", copy, "--output-dir", member.DataDirectory).Succeeded();
+                Shell
+                    .Run(member.Program, "salvage", "--data-dir", copy, "--output-dir", member.DataDirectory)
+                    .Succeeded();
             else
                 Shell.Run("cp", "-a", copy, member.DataDirectory).Succeeded();
             if (repair == "recover")
@@ -120,7 +123,10 @@ public sealed class RevisionReuseTests
         await WriteAsync(cluster[0]);
         var path = Path.Combine(cluster.DirectoryPath, name);
         await using var file = File.Create(path);
-        using var call = new Maintenance.MaintenanceClient(cluster[0].Channel).Snapshot(new(), cancellationToken: Token);
+        using var call = new Maintenance.MaintenanceClient(cluster[0].Channel).Snapshot(
+            new(),
+            cancellationToken: Token
+        );
         await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
             await file.WriteAsync(response.Blob.Memory, Token);
         return path;
@@ -142,7 +148,10 @@ public sealed class RevisionReuseTests
         var revision = 0L;
         for (var i = 0; i < 10; i++)
         {
-            var response = await new KV.KVClient(member.Channel).PutAsync(new() { Key = Key }, cancellationToken: Token);
+            var response = await new KV.KVClient(member.Channel).PutAsync(
+                new() { Key = Key },
+                cancellationToken: Token
+            );
             revision = response.Header.Revision;
         }
         return revision;

@@ -30,7 +30,10 @@ public sealed class RevisionJumpTests
         Assert.Same(auth, restored.View.Auth);
         Assert.NotNull(restored.State.FindLease(new(7)));
         Assert.Equal(Expected, restored.View.CompactionPoints.Lowest);
-        Assert.Equal(Expected, RevisionJump.FirstRevision(restored.View.Replication, restored.View.Replication.Epochs[0]));
+        Assert.Equal(
+            Expected,
+            RevisionJump.FirstRevision(restored.View.Replication, restored.View.Replication.Epochs[0])
+        );
         Assert.Equal(StoreError.None, restored.PutAs("root", "key"));
         Assert.Equal(Expected + 1, restored.Restored(new(BumpRevision: 0, MarkCompacted: false)).View.Revision.Value);
     }
@@ -75,9 +78,8 @@ public sealed class RevisionJumpTests
 
     [Fact]
     public void A_restore_that_keeps_the_revision_does_not_jump() =>
-        Assert.All(
-            [WithKey(), SiteMachine.Primary("a").Machine],
-            machine => Assert.False(IsPending(Start(machine.Restored(new(BumpRevision: 0, MarkCompacted: false)))))
+        Assert.All([WithKey(), SiteMachine.Primary("a").Machine], machine =>
+            Assert.False(IsPending(Start(machine.Restored(new(BumpRevision: 0, MarkCompacted: false)))))
         );
 
     [Fact]
@@ -131,6 +133,16 @@ public sealed class RevisionJumpTests
         Assert.Equal(ClusterRole.Primary, primary.Own.Role);
     }
 
+    [Fact]
+    public void Data_that_never_had_sites_jumps_and_then_waits_for_its_sites()
+    {
+        var machine = Start(WithKey().Restored());
+        while (RevisionJump.IsPending(machine.View, hasSites: true))
+            Assert.Equal(StoreError.None, Run(machine, Next(machine, NowMs)!));
+        Assert.Equal(Expected, machine.View.Revision.Value);
+        Assert.Equal(ClusterRole.Waiting, new SiteMachine("a", machine).Own.Role);
+    }
+
     static Machine WithKey()
     {
         var machine = new Machine();
@@ -147,11 +159,10 @@ public sealed class RevisionJumpTests
 
     static bool IsPending(Machine machine) => RevisionJump.IsPending(machine.View, hasSites: false);
 
-    static ReplicationCommand? Next(Machine machine, long nowMs) =>
+    static Command? Next(Machine machine, long nowMs) =>
         RevisionJump.Next(machine.View, isLeader: true, new Epoch(SiteMachine.NewEpoch()) { PromotedTimeMs = nowMs });
 
-    static StoreError Run(Machine machine, ReplicationCommand command) =>
-        machine.Run(new() { Replication = command }).Error;
+    static StoreError Run(Machine machine, Command command) => machine.Run(command).Error;
 
     static void Jump(Machine machine)
     {

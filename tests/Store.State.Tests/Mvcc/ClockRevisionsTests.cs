@@ -45,9 +45,8 @@ public sealed class ClockRevisionsTests
 
     [Fact]
     public void No_clock_takes_a_new_cluster_beyond_what_JSON_and_tenant_imports_accept() =>
-        Assert.All(
-            Enumerable.Range(1, 9999),
-            year => Assert.InRange(Restore(2, Ms(year)), ClockRevisions.Bump, RevisionLimits.DefaultMaxSource)
+        Assert.All(Enumerable.Range(1, 9999), year =>
+            Assert.InRange(Restore(2, Ms(year)), ClockRevisions.Bump, RevisionLimits.DefaultMaxSource)
         );
 
     [Fact]

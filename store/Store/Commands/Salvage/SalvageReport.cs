@@ -112,7 +112,7 @@ sealed record SalvageReport(
     IEnumerable<string> Result() =>
         [
             $"{Salvage.Output}: {Identity}, named {Member.Name}, at {string.Join(',', Member.PeerUrls)}",
-            IsCompacted ? $"The new revision is at least {Restored.Revision}. It is marked as compacted so that watchers resync."
+            IsCompacted ? $"The new revision is at least {Restored.Revision}, and is compacted so that watchers resync."
             : View.CompactionPoints.Highest > View.HistoryFloors.Lowest
                 ? $"The revision is {Restored.Revision}, and the history before {View.CompactionPoints.Highest} is"
                     + $" removed."
