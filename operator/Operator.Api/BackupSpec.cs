@@ -39,7 +39,8 @@ public sealed record BackupSpec
 
     [Doc(
         "Allows backups to be stored unencrypted if encryptionKeySecretRef is not set. Anyone with read access to the"
-            + " backup target can then read the data, and anyone with write access can tamper with it."
+            + " backup target can then read the data, and anyone with write access can tamper with it. The agents"
+            + " write no unencrypted backups to a target that is encrypted."
     )]
     public bool Unencrypted { get; init; }
 
@@ -69,9 +70,9 @@ public sealed record BackupSpec
     public int RecoveryPointSeconds { get; init; } = DefaultRecoveryPointSeconds;
 
     [Doc(
-        "The backup retention policy. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to"
-            + " keep no older backups, also set 'hourly', 'daily' and 'weekly' to 0. Omitted fields use the backup"
-            + " agent's defaults."
+        "The backup retention policy. A backup is kept while any field retains it, and omitted fields use their"
+            + " defaults. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to keep no older"
+            + " backups, also set 'hourly', 'daily' and 'weekly' to 0."
     )]
     public BackupRetentionSpec? Retention { get; init; }
 
@@ -99,9 +100,11 @@ public sealed record BackupSpec
 
 public sealed record BackupRetentionSpec
 {
+    public const int DefaultPitrDays = 6;
+
     [Doc(
         "The window for point-in-time recovery (PITR), in days before the latest backup. It is independent of the"
-            + " number of full backups. Default: 6, or 0 if only 'hourly' is set."
+            + " number of full backups. Default: 6."
     )]
     [Range(0, 100000)]
     public int? PitrDays { get; init; }
@@ -109,8 +112,7 @@ public sealed record BackupRetentionSpec
     [Doc(
         "Number of hourly backups to keep. The last full backup of each hour is kept, and hours without a full backup"
             + " are not counted. Point-in-time recovery is possible back to the earliest of these hours. With a full"
-            + " backup every 6 hours, a value of 24 covers 6 days. More frequent full backups shorten that window, so"
-            + " use pitrDays for a fixed window. Default: 24."
+            + " backup every 6 hours, a value of 24 covers 6 days. Default: 24."
     )]
     [Range(0, 100000)]
     public int? Hourly { get; init; }

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: e544952fdcc41018
+    storecluster.io/schema-hash: "228343ade1c81fd1"
 spec:
   group: storecluster.io
   names:
@@ -1641,7 +1641,7 @@ spec:
                       description: "The Secret in the same namespace that contains the backup encryption key: 32 bytes, either raw or encoded as hexadecimal or base64. Backups cannot be restored without this key, so keep a copy outside the cluster. If an RSA public key (PEM) follows the 32 bytes, restoring requires the private key, and an attacker who compromises a member's pod cannot read older backups. Required unless unencrypted is true."
                     unencrypted:
                       type: boolean
-                      description: Allows backups to be stored unencrypted if encryptionKeySecretRef is not set. Anyone with read access to the backup target can then read the data, and anyone with write access can tamper with it.
+                      description: Allows backups to be stored unencrypted if encryptionKeySecretRef is not set. Anyone with read access to the backup target can then read the data, and anyone with write access can tamper with it. The agents write no unencrypted backups to a target that is encrypted.
                     fullIntervalSeconds:
                       type: integer
                       format: int32
@@ -1666,13 +1666,13 @@ spec:
                         pitrDays:
                           type: integer
                           format: int32
-                          description: "The window for point-in-time recovery (PITR), in days before the latest backup. It is independent of the number of full backups. Default: 6, or 0 if only 'hourly' is set."
+                          description: "The window for point-in-time recovery (PITR), in days before the latest backup. It is independent of the number of full backups. Default: 6."
                           minimum: 0
                           maximum: 100000
                         hourly:
                           type: integer
                           format: int32
-                          description: "Number of hourly backups to keep. The last full backup of each hour is kept, and hours without a full backup are not counted. Point-in-time recovery is possible back to the earliest of these hours. With a full backup every 6 hours, a value of 24 covers 6 days. More frequent full backups shorten that window, so use pitrDays for a fixed window. Default: 24."
+                          description: "Number of hourly backups to keep. The last full backup of each hour is kept, and hours without a full backup are not counted. Point-in-time recovery is possible back to the earliest of these hours. With a full backup every 6 hours, a value of 24 covers 6 days. Default: 24."
                           minimum: 0
                           maximum: 100000
                         daily:
@@ -1693,7 +1693,7 @@ spec:
                           description: "Minimum number of full backups to keep, regardless of their age. Default: 2."
                           minimum: 1
                           maximum: 100000
-                      description: The backup retention policy. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to keep no older backups, also set 'hourly', 'daily' and 'weekly' to 0. Omitted fields use the backup agent's defaults.
+                      description: The backup retention policy. A backup is kept while any field retains it, and omitted fields use their defaults. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to keep no older backups, also set 'hourly', 'daily' and 'weekly' to 0.
                       nullable: true
                     verification:
                       type: object

@@ -43,7 +43,9 @@ public static class AgentContainer
             $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
             $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
         ];
-        // The member's host name is built from this variable, so that all members have the same template.
+        // The member's host name is built from this variable, so that all members have the same template. By the
+        // variable, the cluster name and the control URL, an agent without a key knows that spec.backup.unencrypted is
+        // true. An agent of version 0.1.0 would reject --unencrypted.
         agent.Env = [FieldVariable.Create(Pod, "metadata.name")];
         agent.Ports =
         [
@@ -131,8 +133,9 @@ public static class AgentContainer
             yield return "--verification-interval=0s";
         else if (backup.Verification?.IntervalSeconds is { } verification)
             yield return $"--verification-interval={Lifetime.Format(verification)}";
-        if (backup.Retention?.PitrDays is { } days)
-            yield return $"--pitr-retention-days={days}";
+        // An agent of version 0.1.0 has no recovery window if it gets --keep-hourly alone.
+        if (backup.Retention is { PitrDays: not null } or { Hourly: not null })
+            yield return $"--pitr-retention-days={backup.Retention.PitrDays ?? BackupRetentionSpec.DefaultPitrDays}";
         if (backup.Retention?.Hourly is { } hourly)
             yield return $"--keep-hourly={hourly}";
         if (backup.Retention?.Daily is { } daily)

@@ -1,0 +1,22 @@
+using Store.Commands.Agent;
+using Testing.Model;
+using Xunit;
+
+namespace Store.Server.Tests;
+
+/// <summary>RandomRetentionTests in Store.Agent.Tests shows what these values retain.</summary>
+public sealed class RetentionFlagTests
+{
+    [Fact]
+    public void A_retention_flag_changes_only_its_own_value()
+    {
+        var random = new Random(Seeds.One());
+        for (var i = 0; i < 100; i++)
+        {
+            var flags = RetentionFlags.Choose(random);
+            var parsed = AgentCommand.Create().Parse(["--location=/backups", .. flags.Arguments]);
+            var (days, hourly, daily, weekly, minimum) = AgentCommand.ReadOptions(parsed).Retention;
+            Assert.Equal(flags.Independent, new(days, hourly, daily, weekly, minimum));
+        }
+    }
+}
