@@ -35,12 +35,14 @@ static class ChaosRun
             await cluster.WaitUntilHealthyAsync(cluster.Hosts);
             await Task.WhenAll(load.Keyspaces.Select(keyspace => keyspace.FinishAsync()));
             await WaitForEqualHashesAsync(cluster);
-            if (backups is not null)
-                await backups.RunAsync(load.App.Revision);
+            if (backups is null)
+                return;
+            await backups.RunAsync(load.App.Revision);
+            await new BackupFaults(cluster, load, random.Fork()).RunAsync();
         }
         catch (TimeoutException e)
         {
-            history.Failures.Enqueue(new(Guarantee.Liveness, history.Now, e.Message));
+            history.Fail(Guarantee.Liveness, e.Message);
         }
     }
 

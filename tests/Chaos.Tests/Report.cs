@@ -9,8 +9,9 @@ sealed record Report(RunOptions Options, History History, Verdict Verdict)
         $"{Options.Name}, seed {Options.Seed}, {History.Now.TotalSeconds:F0} s:"
         + $" {History.Calls.Count(call => call.ChangedKeys)} acknowledged writes,"
         + $" {History.Calls.Count(call => call.Outcome == Outcome.Unknown)} unknown outcomes,"
-        + $" {History.Watches.Count} watches, {Verdict.Compared} of {Verdict.Responses} responses and"
-        + $" {Verdict.Restores} restored keyspaces compared with the model";
+        + $" {History.Watches.Count} watches, {Verdict.Compared} of {Verdict.Responses} responses,"
+        + $" {Verdict.Restores} restored keyspaces and {History.RestoredStates.Count} restored states compared with"
+        + " the model";
 
     public async Task SaveAsync()
     {

@@ -3,9 +3,12 @@ using Store.Protocol.Tenants;
 
 namespace Chaos.Tests;
 
-/// <summary>Compares the results of restores with the model's keys at the restored revision.</summary>
-sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays)
+/// <summary>Compares the results of restores with the model's state at the restored revision.</summary>
+sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays, StateModel model)
 {
+    /// <summary>The TTL that a lease gets if it began and ended between two backups, but the point is in between.</summary>
+    const long UnknownTtl = 60;
+
     /// <summary>The number of restored keyspaces whose expected content was known.</summary>
     public int Compared { get; private set; }
 
@@ -18,6 +21,27 @@ sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays)
                 KeysAt(restored.Keyspace, restored.Revision),
                 restored.Content
             )
+        );
+
+    /// <summary>A restore from backups also reproduces the leases, users, roles and tenants.</summary>
+    public IEnumerable<Violation?> CheckStates() =>
+        from state in history.RestoredStates
+        let facts = FactsOf(state, lease => lease.Ttl != UnknownTtl || state.StateRevision == state.Revision)
+        select Describe(
+            $"The state of {state.Target} at revisions {state.Revision} to {state.StateRevision}",
+            [.. facts.Where(fact => !model.Allows(fact, state.Revision, state.StateRevision))],
+            [.. model.Required(state.Revision, state.StateRevision).Except(facts)]
+        );
+
+    /// <summary>A recovery point never changes, even where the model allows several states.</summary>
+    public IEnumerable<Violation?> CheckRepeatedRestores() =>
+        from point in history.RestoredStates.GroupBy(state => state.Target)
+        let states = point.Select(state => FactsOf(state, lease => lease.Ttl >= UnknownTtl)).ToList()
+        from later in states.Skip(1)
+        select Describe(
+            $"A later restore with {point.Key}",
+            [.. later.Except(states[0])],
+            [.. states[0].Except(later)]
         );
 
     /// <summary>A tenant's restore writes new revisions, and omits the keys of expired leases.</summary>
@@ -33,6 +57,21 @@ sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays)
             UnleasedValues(KeysAt(tenant.Name, target)),
             UnleasedValues(KeysAt(tenant.Name, restore.EndRevision))
         );
+
+    static List<string> FactsOf(RestoredState state, Func<RestoredLease, bool> counts) =>
+        [
+            .. state.Facts,
+            .. state.Leases.Where(counts).Select(lease => Facts.Lease(lease.Keyspace, lease.Id, lease.Ttl)),
+        ];
+
+    Violation? Describe(string subject, List<string> extra, List<string> missing) =>
+        missing is [] && extra is []
+            ? null
+            : new(
+                Guarantee.Restores,
+                history.Now,
+                $"{subject} has [{string.Join("; ", extra)}] instead of [{string.Join("; ", missing)}]."
+            );
 
     static IEnumerable<KeyValue>? UnleasedValues(IEnumerable<KeyValue>? keys) =>
         keys?.Where(kv => kv.Lease == 0).Select(kv => new KeyValue { Key = kv.Key, Value = kv.Value });

@@ -11,7 +11,7 @@ sealed record Verdict(IReadOnlyList<Violation> Violations, int Responses, int Co
         var sightings = new Sightings(history.CallsAndWatchResponses);
         var replays = history.Journals.Select(journal => new Replay(journal, history, sightings)).ToList();
         var compactions = new CompactionCheck(history);
-        var restores = new RestoreCheck(history, replays);
+        var restores = new RestoreCheck(history, replays, new(history, sightings));
         List<Violation?> found =
         [
             .. history.Failures,
@@ -24,6 +24,8 @@ sealed record Verdict(IReadOnlyList<Violation> Violations, int Responses, int Co
             .. history.CallsAndWatchResponses.Select(compactions.Check),
             .. history.Calls.Select(new PermissionCheck(history).Check),
             .. restores.CheckBackups(),
+            .. restores.CheckStates(),
+            .. restores.CheckRepeatedRestores(),
             .. restores.CheckTenants(),
         ];
         return new(

@@ -172,6 +172,53 @@ public sealed class VerdictTests
         AssertViolates(expected);
     }
 
+    /// <summary>At revision 3, the user is app. Then app is deleted, and intruder is added before revision 5.</summary>
+    [Theory]
+    [InlineData(3, "app", Facts.LongTtl, "")]
+    [InlineData(3, "", Facts.LongTtl, "Restores")]
+    [InlineData(3, "app intruder", Facts.LongTtl, "Restores")]
+    [InlineData(3, "app", 60, "Restores")]
+    [InlineData(5, "app", 0, "Restores")]
+    [InlineData(5, "intruder", Facts.LongTtl, "Restores")]
+    [InlineData(5, "intruder", 0, "")]
+    public void A_restored_backup_must_have_the_users_and_leases_of_its_revision(
+        long revision,
+        string users,
+        long ttl,
+        string expected
+    )
+    {
+        Serve(NewPut());
+        Record(new AuthUserAddRequest { Name = "app" }, new AuthUserAddResponse { Header = Header });
+        Record(new LeaseGrantRequest { ID = 1, TTL = Facts.LongTtl }, new LeaseGrantResponse { Header = Header });
+        Serve(NewPut());
+        Serve(NewPut());
+        Record(new AuthUserDeleteRequest { Name = "app" }, new AuthUserDeleteResponse { Header = Header });
+        Record(new AuthUserAddRequest { Name = "intruder" }, new AuthUserAddResponse { Header = Header });
+        Record(new LeaseRevokeRequest { ID = 1 }, new LeaseRevokeResponse { Header = Header });
+        Serve(NewPut());
+        RecordRestore(revision, users, ttl == 0 ? [] : [new(Users.App, 1, ttl)]);
+        AssertViolates(expected);
+    }
+
+    [Theory]
+    [InlineData("app", "")]
+    [InlineData("", "Restores")]
+    public void A_recovery_point_must_not_change_even_if_the_model_allows_both_states(string later, string expected)
+    {
+        Record(new AuthUserAddRequest { Name = "app" }, null, code: StatusCode.DeadlineExceeded);
+        Serve(NewPut());
+        RecordRestore(2, "app", []);
+        RecordRestore(2, later, []);
+        AssertViolates(expected);
+    }
+
+    void RecordRestore(long revision, string users, RestoredLease[] leases)
+    {
+        var facts = users.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Facts.User).ToHashSet();
+        history.RestoredStates.Enqueue(new($"--at={revision}", revision, revision, facts, leases));
+    }
+
     static PutRequest NewPut() => Client.NewPut(Keys.Register(0));
 
     void Serve(IMessage request) => Record(request, server.Execute(request));

@@ -27,6 +27,20 @@ sealed record Journal(string Keyspace, long First, IReadOnlyList<KeyValue> Liste
 /// <summary>The content of a keyspace in a cluster that was restored from the backups.</summary>
 sealed record RestoredKeyspace(string Keyspace, long Revision, IReadOnlyList<KeyValue> Content);
 
+sealed record RestoredLease(string Keyspace, long Id, long Ttl);
+
+/// <summary>Everything but the keys of a cluster that was restored from the backups.</summary>
+/// <param name="Target">The flag that selected the recovery point.</param>
+/// <param name="StateRevision">The revision at which the backup that contains the point ends.</param>
+/// <param name="Facts">The users, roles and tenants.</param>
+sealed record RestoredState(
+    string Target,
+    long Revision,
+    long StateRevision,
+    IReadOnlySet<string> Facts,
+    IReadOnlyList<RestoredLease> Leases
+);
+
 /// <summary>Everything that clients and administrators observed. The checks have no other input.</summary>
 sealed class History
 {
@@ -41,6 +55,7 @@ sealed class History
     /// <summary>A keyspace gets another journal whenever its watch is canceled as compacted.</summary>
     public ConcurrentQueue<Journal> Journals { get; } = [];
     public ConcurrentQueue<RestoredKeyspace> Restored { get; } = [];
+    public ConcurrentQueue<RestoredState> RestoredStates { get; } = [];
 
     /// <summary>The faults, operations and process exits.</summary>
     public ConcurrentQueue<(TimeSpan Time, string Text)> Timeline { get; } = [];
@@ -54,6 +69,8 @@ sealed class History
     public IEnumerable<Call> CallsAndWatchResponses => Calls.Concat(Watches.SelectMany(watch => watch.Responses));
 
     public void Note(string text) => Timeline.Enqueue((Now, text));
+
+    public void Fail(Guarantee guarantee, string description) => Failures.Enqueue(new(guarantee, Now, description));
 
     /// <summary>Returns the calls with one type of request that may have taken effect.</summary>
     public IEnumerable<(Call Call, T Request)> Attempts<T>() =>

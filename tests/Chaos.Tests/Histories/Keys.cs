@@ -24,6 +24,9 @@ static class Keys
 
     /// <summary>Keys that are never written. Each has a role of the same name that may read it.</summary>
     public static readonly Prefix Gates = new("/gate/");
+
+    /// <summary>Keys whose leases outlast the run, unless they are revoked.</summary>
+    public static readonly Prefix Held = new("/held/");
     public static readonly Prefix Leased = new("/leased/");
     public static readonly Prefix Locks = new("/lock/");
 

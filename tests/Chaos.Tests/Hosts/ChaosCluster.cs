@@ -28,8 +28,18 @@ sealed class ChaosCluster : IAsyncDisposable
     public IReadOnlyList<Host> Hosts { get; }
     public string DirectoryPath { get; } = Directory.CreateTempSubdirectory("store-chaos-").FullName;
     public string BackupLocation => Path.Combine(DirectoryPath, "backups");
-    public string BackupKey => Path.Combine(DirectoryPath, "key");
+    string BackupKey => Path.Combine(DirectoryPath, "key");
     public string[] BackupFlags => [$"--location={BackupLocation}", $"--encryption-key-file={BackupKey}"];
+
+    public string[] AgentCredentials =>
+        [
+            $"--cacert={Certificates.ClientFiles.CA}",
+            $"--cert={Certificates.Files[$"{Users.Agent}.crt"]}",
+            $"--key={Certificates.Files[$"{Users.Agent}.key"]}",
+        ];
+
+    /// <summary>The schedule and retention flags with which the agents start.</summary>
+    public string[] AgentPolicy { get; private set; } = [];
 
     /// <summary>The largest number of members that can fail while the others have a quorum.</summary>
     public int Minority => (Hosts.Count - 1) / 2;
@@ -51,9 +61,26 @@ sealed class ChaosCluster : IAsyncDisposable
         Directory.CreateDirectory(BackupLocation);
         File.WriteAllText(BackupKey, RandomNumberGenerator.GetHexString(64));
         Certify(Users.Agent);
+        RestartAgents(["--full-interval=1m"]);
+    }
+
+    public void StopAgents()
+    {
+        foreach (var host in Hosts)
+            host.Agent.Kill();
+    }
+
+    public void RestartAgents(string[] policy)
+    {
+        StopAgents();
+        AgentPolicy = policy;
         foreach (var host in Hosts)
             host.Agent.Start();
     }
+
+    /// <summary>Runs a command of the store that reads the backups.</summary>
+    public Task<ShellResult> RunOnBackupsAsync(string[] arguments) =>
+        Shell.RunAsync(Hosts[0].Executable, [.. arguments, .. BackupFlags], null, Wait.DefaultTimeout);
 
     /// <summary>Returns the connection that all clients of a user share.</summary>
     public Connection Connect(Host host, string user = Users.Root) =>

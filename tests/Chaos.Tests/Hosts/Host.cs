@@ -101,10 +101,8 @@ sealed class Host : IAsyncDisposable
             $"--endpoints={ClientUrl}",
             .. cluster.BackupFlags,
             $"--scratch-dir={Path.Combine(DirectoryPath, "scratch")}",
-            $"--cacert={cluster.Certificates.ClientFiles.CA}",
-            $"--cert={cluster.Certificates.Files[$"{Users.Agent}.crt"]}",
-            $"--key={cluster.Certificates.Files[$"{Users.Agent}.key"]}",
-            "--full-interval=1m",
+            .. cluster.AgentCredentials,
+            .. cluster.AgentPolicy,
         ]);
 
     ProcessStartInfo Program(string[] arguments) =>

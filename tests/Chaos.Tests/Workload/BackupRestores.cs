@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Store.Protocol.History;
 
 namespace Chaos.Tests;
@@ -14,7 +13,7 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
     const int AccuracySeconds = 5;
 
     /// <summary>An agent has a low CPU priority, and waits for up to a minute after each failure.</summary>
-    static readonly TimeSpan BackupTimeout = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan BackupTimeout = TimeSpan.FromMinutes(5);
 
     History History => cluster.History;
 
@@ -40,12 +39,13 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
     {
         var writes = History.Calls.Where(call => call.ChangedKeys && call.Revision > first).ToList();
         await WaitForBackupAsync(cluster, writes.Select(write => write.Revision).Append(last).Max());
-        foreach (var host in cluster.Hosts)
-            host.Agent.Kill();
+        cluster.StopAgents();
         var gaps = PossibleGaps(writes);
         var revisions = writes.Select(write => write.Revision).Where(revision => IsBackedUp(revision, revision));
-        foreach (var revision in random.Shuffled(revisions).Take(2).Append(last))
-            await RestoreAsync($"--at={revision}", revision, revision);
+        await Task.WhenAll(
+            from revision in random.Shuffled(revisions).Take(2).Append(last)
+            select RestoredCluster.RecordAsync(cluster, $"--at={revision}", (revision, revision))
+        );
         if (cluster.Options.HasFaultyClock)
             return;
 
@@ -56,13 +56,17 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
         foreach (var (oldest, target) in random.Shuffled(periods).Take(1))
         {
             var time = (History.Started + target.End).UtcDateTime;
-            await RestoreAsync($"--at={time:O}", oldest.Revision, NewestAt(target.End, writes));
+            await RestoredCluster.RecordAsync(
+                cluster,
+                $"--at={time:O}",
+                (oldest.Revision, NewestAt(target.End, writes))
+            );
         }
 
         bool IsBackedUp(long from, long to) => gaps.TrueForAll(gap => to <= gap.After || from > gap.Through);
     }
 
-    static Task<long> WaitForBackupAsync(ChaosCluster cluster, long revision) =>
+    public static Task<long> WaitForBackupAsync(ChaosCluster cluster, long revision) =>
         Wait.ForAsync(
             () => RecoverableRevisionAsync(cluster),
             recoverable => recoverable >= revision,
@@ -95,65 +99,4 @@ sealed class BackupRestores(ChaosCluster cluster, long first, Random random)
             .Where(recoverable => recoverable >= revision)
             .Min()
         ?? revision;
-
-    /// <summary>Restores to a target, which must select a revision within the bounds.</summary>
-    async Task RestoreAsync(string target, long oldest, long newest)
-    {
-        History.Note($"Restoring the backups with {target}");
-        await using var restored = LoopbackCluster.Create(Product.Store, 1, cluster.Certificates);
-        var member = restored[0];
-        member.Program = cluster.Hosts[0].Executable;
-        var result = Shell.Run(
-            member.Program,
-            "snapshot",
-            "restore",
-            $"--location={cluster.BackupLocation}",
-            $"--encryption-key-file={cluster.BackupKey}",
-            target,
-            "--bump-revision=0",
-            $"--name={member.Name}",
-            $"--data-dir={member.DataDirectory}",
-            $"--initial-cluster={restored.InitialCluster}",
-            $"--initial-cluster-token={restored.Token}",
-            $"--initial-advertise-peer-urls={member.PeerUrl}"
-        );
-        if (result.ExitCode != 0)
-        {
-            Fail($"The restore with {target} failed: {result}");
-            return;
-        }
-        member.Start();
-        var revision = await InitialRevisionAsync(member);
-        if (revision < oldest || revision > newest)
-            Fail($"The restore with {target} selected revision {revision} instead of {oldest} to {newest}: {result}");
-        foreach (var journal in History.Journals.Where(each => each.First < revision && revision <= each.Last))
-            History.Restored.Enqueue(
-                new(journal.Keyspace, revision, (await ReadAsync(member, journal.Keyspace, revision)).Kvs)
-            );
-    }
-
-    /// <summary>
-    /// Returns the revision that a member has started from. Its first response can already have a later one, because
-    /// the restored leases expire.
-    /// </summary>
-    static async Task<long> InitialRevisionAsync(MemberProcess member)
-    {
-        const string field = "current-rev";
-        await member.WaitForLogAsync(field);
-        var line = member.Log().Split('\n').First(line => line.Contains(field, StringComparison.Ordinal));
-        return (long)JsonNode.Parse(line)![field]!;
-    }
-
-    async Task<RangeResponse> ReadAsync(MemberProcess member, string user, long revision)
-    {
-        using var connection = cluster.Open(member.ClientUrl, () => "restored", user, new History());
-        var call = await Wait.ForAsync(
-            () => connection.CallAsync(new RangeRequest(Keys.All.Read()) { Revision = revision }),
-            call => call.Response is not null,
-            description: $"the restored cluster serves {user}"
-        );
-        return (RangeResponse)call.Response!;
-    }
-
-    void Fail(string description) => History.Failures.Enqueue(new(Guarantee.Restores, History.Now, description));
 }

@@ -18,6 +18,8 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
 
     public IReadOnlyList<KeyspaceLoad> Keyspaces => [App, .. Tenants];
 
+    public Administrator Administrator { get; } = new();
+
     /// <summary>The number of the gate whose permission was changed last.</summary>
     public int Gate { get; set; }
 
@@ -39,6 +41,11 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
         App.Clients.Start(Users.Root, BackupRestores.ObserveAsync);
         await AddTenantAsync();
         await AddTenantAsync();
+        App.Clients.Start(Users.Root, async client =>
+        {
+            await Administrator.StepAsync(client);
+            await client.Random.DelayAsync(1, 4);
+        });
     }
 
     public async Task AddTenantAsync()

@@ -1,0 +1,199 @@
+using System.Text.Json.Nodes;
+
+namespace Chaos.Tests;
+
+/// <summary>
+/// Takes the backups of a healed cluster through damage, a clone, merges and retention. The same recovery points are
+/// restored before and after, so that <see cref="RestoreCheck"/> can compare them.
+/// </summary>
+sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
+{
+    /// <summary>A full backup would interrupt the sequence of incremental backups that a merge needs.</summary>
+    static readonly string[] Frequent =
+    [
+        "--full-interval=24h",
+        "--incremental-interval=50ms",
+        "--verification-interval=0s",
+    ];
+
+    static readonly string[] OnlyLatestChain =
+    [
+        "--pitr-retention-days=0",
+        "--keep-hourly=0",
+        "--keep-daily=0",
+        "--keep-weekly=0",
+        "--keep-min=1",
+    ];
+
+    /// <summary>The number of incremental backups in a merge.</summary>
+    const int MergeLength = 32;
+
+    readonly Client root = new(cluster, Users.Root, random);
+
+    History History => cluster.History;
+
+    public async Task RunAsync()
+    {
+        cluster.RestartAgents(Frequent);
+        await DamageAsync();
+
+        var (revision, original) = await TakeIncrementalAsync();
+        var time = DateTime.UtcNow;
+        await ChangeAsync();
+        await Task.WhenAll(RestorePointsAsync(revision, time, backupSet: null), ExtendAsync(original));
+
+        await using var clone = await CloneAsync();
+        await using var cloneAgent = new BackupAgent(
+            clone[0],
+            cluster.BackupLocation,
+            [.. cluster.BackupFlags, .. cluster.AgentCredentials, .. Frequent]
+        );
+        var cloned = await WriteAsync(clone[0]);
+        await cloneAgent.WaitUntilBackedUpAsync(cloned);
+        await CleanUpAsync(original);
+
+        var latest = await ChangeAsync();
+        var own = await CheckSetsAsync(latest, cloned);
+        await Task.WhenAll(
+            RestorePointsAsync(revision, time, own),
+            RestoredCluster.RecordAsync(cluster, $"--at={latest}", (latest, latest), isExact: true, own)
+        );
+    }
+
+    /// <summary>Flips a bit in the latest backup. A full backup must follow, and no window may hide the damage.</summary>
+    async Task DamageAsync()
+    {
+        var (revision, manifest) = await TakeIncrementalAsync();
+        cluster.StopAgents();
+        // The backup may have been merged meanwhile.
+        manifest = File.Exists(manifest) ? manifest : Manifests("*-incremental-*").Max(StringComparer.Ordinal)!;
+        var id = string.Join('-', Path.GetFileNameWithoutExtension(manifest).Split('-')[^2..]);
+        var part = Path.Combine(Path.GetDirectoryName(manifest)!, "../parts", id, "00000");
+        var content = await File.ReadAllBytesAsync(part);
+        content[random.Next(content.Length)] ^= (byte)(1 << random.Next(8));
+        await File.WriteAllBytesAsync(part, content);
+        History.Note($"Damaged backup {id} of revision {revision}");
+
+        var before = Manifests("*-full-*");
+        await load.Administrator.StepAsync(root);
+        cluster.RestartAgents([.. Frequent, "--verification-interval=1s"]);
+        await Wait.UntilAsync(
+            () => Manifests("*-full-*").Except(before).Any(),
+            BackupRestores.BackupTimeout,
+            "a full backup replaces the damaged one"
+        );
+        cluster.RestartAgents(Frequent);
+        var windows = (await ListSetsAsync()).SelectMany(set => set["windows"]!.AsArray());
+        if (windows.Any(each => (long)each!["firstRevision"]! <= revision && revision <= (long)each["lastRevision"]!))
+            await RestoredCluster.RecordAsync(cluster, $"--at={revision}", (revision, revision), isExact: true);
+    }
+
+    /// <summary>Changes the state until a revision is in exactly one backup, which is an incremental one.</summary>
+    async Task<(long Revision, string Manifest)> TakeIncrementalAsync()
+    {
+        var (revision, manifests) = await Wait.ForAsync(
+            async () =>
+            {
+                var revision = await ChangeAsync();
+                return (Revision: revision, Manifests: Manifests($"{revision:D19}-*"));
+            },
+            taken => taken.Manifests is [var only] && only.Contains("-incremental-", StringComparison.Ordinal),
+            description: "an incremental backup is taken"
+        );
+        return (revision, manifests[0]);
+    }
+
+    /// <summary>Changes the whole state, and returns the revision once a backup ends there.</summary>
+    async Task<long> ChangeAsync()
+    {
+        await load.Administrator.StepAsync(root);
+        var revision = (await root.RetryAsync(Client.NewPut(Keys.Register(0)))).Revision;
+        await load.App.WaitForRevisionAsync(revision);
+        // A lease of the earlier load can still expire, so the backup can end at a later revision.
+        return await BackupRestores.WaitForBackupAsync(cluster, revision);
+    }
+
+    /// <summary>Adds enough backups to merge one with its successors.</summary>
+    Task ExtendAsync(string manifest) =>
+        Wait.UntilAsync(
+            async () =>
+            {
+                await root.RetryAsync(Client.NewPut(Keys.Register(0)));
+                return !File.Exists(manifest)
+                    || Manifests("*-incremental-*").Count(other => string.CompareOrdinal(other, manifest) > 0)
+                        > MergeLength;
+            },
+            BackupRestores.BackupTimeout,
+            "enough incremental backups exist for a merge"
+        );
+
+    /// <summary>Only a run without clock jumps can name the point by its time.</summary>
+    Task RestorePointsAsync(long revision, DateTime time, string? backupSet) =>
+        Task.WhenAll(
+            from target in new[] { $"--at={revision}", $"--at={time:O}" }.Take(cluster.Options.HasFaultyClock ? 1 : 2)
+            select RestoredCluster.RecordAsync(cluster, target, (revision, revision), isExact: true, backupSet)
+        );
+
+    /// <summary>Copies the disk of a running member, as a clone of its VM would, and forces a new cluster.</summary>
+    async Task<LoopbackCluster> CloneAsync()
+    {
+        var host = random.Pick(cluster.Hosts);
+        History.Note($"Cloning {host}");
+        var clone = LoopbackCluster.Create(Product.Store, 1, cluster.Certificates);
+        clone[0].Program = host.Executable;
+        Directory.CreateDirectory(clone[0].DirectoryPath);
+        host.Member.Pause();
+        await Script.RunAsync($"cp -a '{host.DataDirectory}' '{clone[0].DataDirectory}'");
+        host.Member.Resume();
+        clone[0].Start("--force-new-cluster");
+        return clone;
+    }
+
+    async Task<long> WriteAsync(MemberProcess clone)
+    {
+        using var connection = cluster.Open(clone.ClientUrl, () => "clone", Users.Root, new History());
+        var put = await Wait.ForAsync(
+            () => connection.CallAsync(Client.NewPut(Keys.Register(1))),
+            call => call.Response is not null,
+            description: "the clone accepts a write"
+        );
+        return put.Revision;
+    }
+
+    /// <summary>An agent applies retention and one merge when it starts, and otherwise every 30 seconds.</summary>
+    async Task CleanUpAsync(string toMerge)
+    {
+        var oldest = Manifests("*-full-*").Min(StringComparer.Ordinal)!;
+        cluster.RestartAgents([.. Frequent, .. OnlyLatestChain]);
+        await Wait.UntilAsync(
+            () => !File.Exists(oldest) && !File.Exists(toMerge),
+            BackupRestores.BackupTimeout,
+            "the backups have been merged, and the oldest has expired"
+        );
+        History.Note("The backups have been merged, and the oldest have expired");
+    }
+
+    /// <summary>Both histories must be listed, and a restore must not guess. Returns the cluster's own set.</summary>
+    async Task<string?> CheckSetsAsync(long latest, long cloned)
+    {
+        var sets = await ListSetsAsync();
+        var own = sets.Find(set => (long?)set["revision"] == latest);
+        if (sets.Count != 2 || own is null || !sets.Exists(set => set != own && (long?)set["revision"] >= cloned))
+            History.Fail(Guarantee.Restores, $"The sets should end at {latest} and {cloned}: {string.Join(' ', sets)}");
+        if (await cluster.RunOnBackupsAsync(["snapshot", "restore", "--dry-run"]) is { ExitCode: 0 } guess)
+            History.Fail(Guarantee.Restores, $"A restore chose between the cluster and its clone: {guess}");
+        return (string?)own?["id"];
+    }
+
+    async Task<List<JsonNode>> ListSetsAsync()
+    {
+        var listed = await cluster.RunOnBackupsAsync(["backup-sets", "--output=json"]);
+        return [.. JsonNode.Parse(listed.Succeeded().Output)!.AsArray().OfType<JsonNode>()];
+    }
+
+    string[] Manifests(string pattern) =>
+        Directory.GetFiles(
+            Path.Combine(Directory.GetDirectories(cluster.BackupLocation).Single(), "backups"),
+            $"{pattern}.json"
+        );
+}

@@ -1,0 +1,56 @@
+using Google.Protobuf;
+using Store.Protocol.Tenants;
+
+namespace Chaos.Tests;
+
+/// <summary>
+/// Keeps changing the state that has no revisions, so that no two backups have the same. Each step creates a user with
+/// a role, a tenant and long leases, and removes those of the previous step.
+/// </summary>
+sealed class Administrator
+{
+    (string User, IMessage Request)[] removals = [];
+
+    public async Task StepAsync(Client root)
+    {
+        var (id, tenantLease) = (Client.NewId(), Client.NewId());
+        var (name, tenant) = ($"temporary-{id}", $"temporary-tenant-{id}");
+        (string User, IMessage Request)[] requests =
+        [
+            (Users.Root, new AuthRoleAddRequest { Name = name }),
+            (
+                Users.Root,
+                new AuthRoleGrantPermissionRequest
+                {
+                    Name = name,
+                    Perm = new() { Key = Keys.Held[name] },
+                }
+            ),
+            (
+                Users.Root,
+                new AuthUserAddRequest
+                {
+                    Name = name,
+                    Options = new() { NoPassword = true },
+                }
+            ),
+            (Users.Root, new AuthUserGrantRoleRequest { User = name, Role = name }),
+            (Users.Root, new TenantCreateRequest { Name = tenant, Users = { tenant } }),
+            (Users.Tenant(1), new LeaseGrantRequest { ID = tenantLease, TTL = Facts.LongTtl }),
+            (Users.Root, new LeaseGrantRequest { ID = id, TTL = Facts.LongTtl }),
+            (Users.Root, Client.NewPut(Keys.Held[name], lease: id)),
+            .. removals,
+        ];
+        removals =
+        [
+            (Users.Root, new AuthUserDeleteRequest { Name = name }),
+            (Users.Root, new AuthRoleDeleteRequest { Role = name }),
+            (Users.Root, new TenantDeleteRequest { Name = tenant, WithData = true }),
+            (Users.Root, new AuthUserDeleteRequest { Name = tenant }),
+            (Users.Tenant(1), new LeaseRevokeRequest { ID = tenantLease }),
+            (Users.Root, new LeaseRevokeRequest { ID = id }),
+        ];
+        foreach (var (user, request) in requests)
+            await new Client(root.Cluster, user, root.Random).CallAsync(request);
+    }
+}
