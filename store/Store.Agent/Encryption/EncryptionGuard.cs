@@ -13,7 +13,7 @@ sealed class EncryptionGuard(IBackupTarget target, bool hasKey, bool allowsUnenc
 {
     volatile bool hasMarked;
 
-    /// <summary>The backup set for which the existing backups allow plaintext, so they need not be read again.</summary>
+    /// <summary>The set for which the existing backups allow plaintext, so they need not be read again.</summary>
     volatile string? unencryptedSet;
 
     public string Location => target.Location;

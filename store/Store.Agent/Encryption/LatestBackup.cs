@@ -7,7 +7,7 @@ namespace Store.Agent.Encryption;
 /// <param name="Timestamp">See <see cref="BackupName.TimestampOf"/>.</param>
 sealed record LatestBackup(string Directory, string Timestamp, bool IsEncrypted)
 {
-    /// <summary>Returns the latest of several backups. Within one second, an encrypted backup counts as later.</summary>
+    /// <summary>Returns the latest of several backups. Within one second, an encrypted one counts as later.</summary>
     public static LatestBackup? Of(IEnumerable<LatestBackup> backups) =>
         backups
             .OrderBy(backup => backup.Timestamp, StringComparer.Ordinal)

@@ -6,7 +6,7 @@ namespace Chaos.Tests;
 /// <summary>Compares the results of restores with the model's state at the restored revision.</summary>
 sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays, StateModel model)
 {
-    /// <summary>The TTL that a lease gets if it began and ended between two backups, but the point is in between.</summary>
+    /// <summary>The restored TTL of a lease that began and ended between two backups.</summary>
     const long UnknownTtl = 60;
 
     /// <summary>The number of restored keyspaces whose expected content was known.</summary>

@@ -60,7 +60,7 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         );
     }
 
-    /// <summary>Flips a bit in the latest backup. A full backup must follow, and no window may hide the damage.</summary>
+    /// <summary>Flips a bit in the latest backup. A full backup must follow, and no window may hide that.</summary>
     async Task DamageAsync()
     {
         var (revision, manifest) = await TakeIncrementalAsync();

@@ -10,7 +10,7 @@ static class OperatorSidecar
 {
     public const string PodVariable = "POD_NAME";
 
-    /// <summary>Returns whether an agent has the control port, the NAMESPACE/NAME and the pod of a StoreCluster.</summary>
+    /// <summary>Returns whether an agent has the control port, the name and the pod of a StoreCluster.</summary>
     public static bool Matches(AgentOptions options, string? pod) =>
         options.ControlUrl is not null
         && options.ClusterName?.Split('/') is [_, var cluster]
