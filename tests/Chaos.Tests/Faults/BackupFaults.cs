@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Chaos.Tests;
 
 /// <summary>
-/// Takes the backups of a healed cluster through damage, a clone, merges and retention. The same recovery points are
+/// Takes the backups of a healed cluster through damage, merges, retention and a clone. The same recovery points are
 /// restored before and after, so that <see cref="RestoreCheck"/> can compare them.
 /// </summary>
 sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
@@ -35,12 +35,18 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
     public async Task RunAsync()
     {
         cluster.RestartAgents(Frequent);
-        await DamageAsync();
+        var damaged = await DamageAsync();
+        var replacement = await NextFullBackupAsync("--verification-interval=1s");
+        // Retention can remove the replacement once its history has a later full backup.
+        await NextFullBackupAsync("--full-interval=1s");
+        cluster.RestartAgents(Frequent);
+        await CheckWindowsAsync(damaged);
 
         var (revision, original) = await TakeIncrementalAsync();
         var time = DateTime.UtcNow;
         await ChangeAsync();
         await Task.WhenAll(RestorePointsAsync(revision, time, backupSet: null), ExtendAsync(original));
+        await CleanUpAsync(toMerge: original, toExpire: replacement);
 
         await using var clone = await CloneAsync();
         await using var cloneAgent = new BackupAgent(
@@ -50,7 +56,6 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         );
         var cloned = await WriteAsync(clone[0]);
         await cloneAgent.WaitUntilBackedUpAsync(cloned);
-        await CleanUpAsync(original);
 
         var latest = await ChangeAsync();
         var own = await CheckSetsAsync(latest, cloned);
@@ -60,8 +65,8 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         );
     }
 
-    /// <summary>Flips a bit in the latest backup. A full backup must follow, and no window may hide that.</summary>
-    async Task DamageAsync()
+    /// <summary>Stops the agents, flips a bit in the latest backup, and returns its revision.</summary>
+    async Task<long> DamageAsync()
     {
         var (revision, manifest) = await TakeIncrementalAsync();
         cluster.StopAgents();
@@ -73,16 +78,28 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         content[random.Next(content.Length)] ^= (byte)(1 << random.Next(8));
         await File.WriteAllBytesAsync(part, content);
         History.Note($"Damaged backup {id} of revision {revision}");
-
-        var before = Manifests("*-full-*");
         await load.Administrator.StepAsync(root);
-        cluster.RestartAgents([.. Frequent, "--verification-interval=1s"]);
-        await Wait.UntilAsync(
-            () => Manifests("*-full-*").Except(before).Any(),
+        return revision;
+    }
+
+    /// <summary>Runs the agents with a flag until they have taken a full backup, and returns its manifest.</summary>
+    async Task<string> NextFullBackupAsync(string flag)
+    {
+        var before = Manifests("*-full-*");
+        cluster.RestartAgents([.. Frequent, flag]);
+        var taken = await Wait.ForAsync(
+            () => Task.FromResult(Manifests("*-full-*").Except(before).FirstOrDefault()),
+            manifest => manifest is not null,
             BackupRestores.BackupTimeout,
-            "a full backup replaces the damaged one"
+            $"a full backup is taken with {flag}"
         );
-        cluster.RestartAgents(Frequent);
+        cluster.StopAgents();
+        return taken!;
+    }
+
+    /// <summary>If a window includes a damaged revision, another backup must be able to restore it.</summary>
+    async Task CheckWindowsAsync(long revision)
+    {
         var windows = (await ListSetsAsync()).SelectMany(set => set["windows"]!.AsArray());
         if (windows.Any(each => (long)each!["firstRevision"]! <= revision && revision <= (long)each["lastRevision"]!))
             await RestoredCluster.RecordAsync(cluster, $"--at={revision}", (revision, revision), isExact: true);
@@ -161,16 +178,15 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
     }
 
     /// <summary>An agent applies retention and one merge when it starts, and otherwise every 30 seconds.</summary>
-    async Task CleanUpAsync(string toMerge)
+    async Task CleanUpAsync(string toMerge, string toExpire)
     {
-        var oldest = Manifests("*-full-*").Min(StringComparer.Ordinal)!;
         cluster.RestartAgents([.. Frequent, .. OnlyLatestChain]);
         await Wait.UntilAsync(
-            () => !File.Exists(oldest) && !File.Exists(toMerge),
+            () => !File.Exists(toExpire) && !File.Exists(toMerge),
             BackupRestores.BackupTimeout,
-            "the backups have been merged, and the oldest has expired"
+            "the backups have been merged, and an older one has expired"
         );
-        History.Note("The backups have been merged, and the oldest have expired");
+        History.Note("The backups have been merged, and older ones have expired");
     }
 
     /// <summary>Both histories must be listed, and a restore must not guess. Returns the cluster's own set.</summary>
