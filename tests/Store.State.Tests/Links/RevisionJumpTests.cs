@@ -143,6 +143,18 @@ public sealed class RevisionJumpTests
         Assert.Equal(ClusterRole.Waiting, new SiteMachine("a", machine).Own.Role);
     }
 
+    [Fact]
+    public void A_second_forced_promotion_of_the_same_data_is_above_the_first_without_a_jump()
+    {
+        var primary = SiteMachine.Primary("a");
+        var (first, second) = (primary.AddStandby("b"), primary.AddStandby("c"));
+        first.FailOver();
+        var seen = first.Machine.Put("key").Revision;
+        second.FailOver();
+        Assert.False(IsPending(second.Machine));
+        Assert.True(second.Machine.View.CompactionPoints.Lowest > seen.Next.Value);
+    }
+
     static Machine WithKey()
     {
         var machine = new Machine();
