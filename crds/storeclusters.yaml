@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "228343ade1c81fd1"
+    storecluster.io/schema-hash: "3f3d793720b7f326"
 spec:
   group: storecluster.io
   names:
@@ -699,11 +699,24 @@ spec:
                             - Delete
                         whenScaled:
                           type: string
-                          description: "Policy for the volume of a member that has been removed from the cluster. Another member can never reuse that volume. One of: Retain, Delete. Default: Delete."
+                          description: "Policy for the volume of a member that has been removed from the cluster. Another member can never reuse that volume. The volumes that a StoreRestore replaces are always retained; see releasedVolumes. One of: Retain, Delete. Default: Delete."
                           enum:
                             - Retain
                             - Delete
                       description: Determines whether volumes that are no longer in use are retained or deleted.
+                      nullable: true
+                    releasedVolumes:
+                      type: array
+                      items:
+                        type: string
+                        pattern: "^[-0-9a-z]+$"
+                        x-kubernetes-validations:
+                          - rule: "self.matches('^[-0-9a-z]+$')"
+                            message: must have a valid format, such as 0b0e7a0c-6f0d-4c5e-9d55-3f1c2a9b7e41
+                        maxLength: 36
+                      description: UIDs of the PVCs in status.retainedVolumes to delete, such as those from before a StoreRestore. They are deleted with their data once the cluster has a quorum. The PVC of a member is never deleted.
+                      x-kubernetes-list-type: set
+                      maxItems: 64
                       nullable: true
                   description: Persistent storage for each member.
                   nullable: true
@@ -5841,6 +5854,9 @@ spec:
                       claimName:
                         type: string
                         description: Name of the PVC.
+                      uid:
+                        type: string
+                        description: UID of the PVC. To delete the PVC, add this value to spec.storage.releasedVolumes.
                       clusterID:
                         type: string
                         description: ID of the cluster whose data the volume contains, in hexadecimal. Absent if that cluster never bootstrapped or is unknown.

@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: ebbd97d014db072f
+    storecluster.io/schema-hash: "0235a8ca8fa742f4"
 spec:
   group: storecluster.io
   names:
@@ -340,7 +340,7 @@ spec:
                   maxLength: 63
                 safetyBackup:
                   type: string
-                  description: "Whether to take a full backup of the current state first, so that the restore can be undone. With Required, the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails. None skips the backup. A tenant needs no safety backup, because its history keeps the previous state. One of: Required, IfPossible, None. Default: Required."
+                  description: "Whether to back up every acknowledged write first, so that the restore can be undone. With Required, the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails. None skips the backup. The previous volumes are retained in every case. A tenant needs no safety backup, because its history keeps the previous state. One of: Required, IfPossible, None. Default: Required."
                   enum:
                     - Required
                     - IfPossible
@@ -1013,7 +1013,11 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - type
-                  description: The full backup that was taken before the restore.
+                  description: The full backup that was taken before the restore. After quiesceTime, it has every acknowledged write.
+                quiesceTime:
+                  type: string
+                  format: date-time
+                  description: Time at which the operator began to stop serving clients, in order to take the final safety backup.
                 startTime:
                   type: string
                   format: date-time

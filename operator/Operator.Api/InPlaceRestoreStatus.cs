@@ -36,10 +36,7 @@ public sealed record InPlaceRestoreStatus
     public int RetiredThrough { get; init; }
 
     [JsonPropertyName("retired")]
-    [Doc(
-        "Retired members whose volumes are retained until the new incarnation has bootstrapped. After that,"
-            + " spec.storage.retentionPolicy.whenScaled applies to them."
-    )]
+    [Doc("Retired members whose volumes are the fallback of the restore. Absent once it has bootstrapped.")]
     public IReadOnlyList<string>? Retired { get; init; }
 
     [JsonPropertyName("startTime")]

@@ -38,6 +38,10 @@ public sealed record JournalStatus
     [Doc("The StoreRestore that started the current incarnation. Absent in the first incarnation.")]
     public InPlaceRestoreStatus? InPlaceRestore { get; init; }
 
+    [JsonPropertyName("quiesce")]
+    [Doc("Present while the members must not serve clients, because a StoreRestore takes its final safety backup.")]
+    public QuiesceStatus? Quiesce { get; init; }
+
     [JsonPropertyName("repair")]
     [Doc("The latest recovery from quorum loss, in which the cluster was rebuilt from a single member.")]
     public RepairStatus? Repair { get; init; }

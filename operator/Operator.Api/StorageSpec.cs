@@ -35,6 +35,14 @@ public sealed record StorageSpec
 
     [Doc("Determines whether volumes that are no longer in use are retained or deleted.")]
     public RetentionPolicySpec RetentionPolicy { get; init; } = new();
+
+    [Doc(
+        "UIDs of the PVCs in status.retainedVolumes to delete, such as those from before a StoreRestore. They are"
+            + " deleted with their data once the cluster has a quorum. The PVC of a member is never deleted."
+    )]
+    [ListSet]
+    [Pattern("^[-0-9a-z]+$", "0b0e7a0c-6f0d-4c5e-9d55-3f1c2a9b7e41", MaxLength = 36)]
+    public IReadOnlyList<string>? ReleasedVolumes { get; init; }
 }
 
 public sealed record RetentionPolicySpec
@@ -49,7 +57,7 @@ public sealed record RetentionPolicySpec
 
     [Doc(
         "Policy for the volume of a member that has been removed from the cluster. Another member can never reuse that"
-            + " volume."
+            + " volume. The volumes that a StoreRestore replaces are always retained; see releasedVolumes."
     )]
     [Default(Delete)]
     [OneOf(Retain, Delete)]

@@ -190,6 +190,14 @@ public sealed record StoreClusterStatus
         init => Journal = JournalStatus.Modify(Journal, journal => journal with { InPlaceRestore = value });
     }
 
+    /// <inheritdoc cref="JournalStatus.Quiesce"/>
+    [JsonIgnore]
+    public QuiesceStatus? Quiesce
+    {
+        get => Journal?.Quiesce;
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Quiesce = value });
+    }
+
     /// <inheritdoc cref="JournalStatus.Repair"/>
     [JsonIgnore]
     public RepairStatus? Repair
@@ -360,6 +368,9 @@ public sealed record RetainedVolumeStatus
 {
     [Doc("Name of the PVC.")]
     public required string ClaimName { get; init; }
+
+    [Doc("UID of the PVC. To delete the PVC, add this value to spec.storage.releasedVolumes.")]
+    public string? Uid { get; init; }
 
     [JsonPropertyName("clusterID")]
     [Doc(

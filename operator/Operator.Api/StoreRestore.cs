@@ -183,10 +183,10 @@ public sealed record StoreRestoreSpec
     public string? Member { get; init; }
 
     [Doc(
-        "Whether to take a full backup of the current state first, so that the restore can be undone. With Required,"
-            + " the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup"
-            + " fails. None skips the backup. A tenant needs no safety backup, because its history keeps the previous"
-            + " state."
+        "Whether to back up every acknowledged write first, so that the restore can be undone. With Required, the"
+            + " restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails."
+            + " None skips the backup. The previous volumes are retained in every case. A tenant needs no safety"
+            + " backup, because its history keeps the previous state."
     )]
     [Default(Required)]
     [OneOf(Required, IfPossible, None)]
@@ -279,8 +279,12 @@ public sealed record StoreRestoreStatus
     [Doc("Time at which the restore was planned. A cluster's plan is refreshed every 30 seconds until confirmed.")]
     public DateTime? PlannedAt { get; init; }
 
-    [Doc("The full backup that was taken before the restore.")]
+    [Doc("The full backup that was taken before the restore. After quiesceTime, it has every acknowledged write.")]
     public StoreBackupStatus? SafetyBackup { get; init; }
+
+    [JsonPropertyName("quiesceTime")]
+    [Doc("Time at which the operator began to stop serving clients, in order to take the final safety backup.")]
+    public DateTime? QuiescedAt { get; init; }
 
     [JsonPropertyName("startTime")]
     [Doc("Time at which the restore was confirmed.")]

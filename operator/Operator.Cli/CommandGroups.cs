@@ -136,6 +136,12 @@ static class CommandGroups
                     RestoreCommand.RunForTenantAsync,
                     [RestoreCommand.Tenant, RestoreCommand.At, .. WaitFlags, Yes]
                 ),
+                Define(
+                    "release-volumes",
+                    "Delete retained volumes, such as those from before a restore",
+                    ReleaseVolumesCommand.RunAsync,
+                    [Name, ReleaseVolumesCommand.Claims, .. WaitFlags, Yes]
+                ),
             ]
         );
 

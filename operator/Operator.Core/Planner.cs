@@ -6,6 +6,7 @@ using Operator.Core.Model;
 using Operator.Core.Monitoring;
 using Operator.Core.Network;
 using Operator.Core.Replication;
+using Operator.Core.Restore;
 using Operator.Core.Rollout;
 using Operator.Core.Storage;
 using Operator.Core.Tenants;
@@ -35,6 +36,7 @@ public static class Planner
         new BackupFeature(),
         new MonitoringFeature(),
         new BootstrapFeature(),
+        new QuiescedPod(),
         new ReplicationFeature(),
         new ShadowFeature(),
     ];

@@ -49,7 +49,10 @@ public static class RuleList
         new("ImageCheck", ImageCheck.Reconcile),
         // Carry out a StoreRestore. It is how a user recovers a broken cluster, so it precedes the rules that halt for
         // such a cluster, and those that would recreate the members that it stops.
+        new("Quiesce", QuiesceRules.Continue) { Blocking = Blocking.Always },
         new(RuleNames.Restore, RestoreRules.Begin),
+        // Quiesced members do not respond to the operator, so they restart before any rule can treat them as faulty.
+        new("Unquiesce", QuiesceRules.Unquiesce),
         new(RuleNames.Repair, RepairRules.Begin),
         new(RuleNames.Force, RepairRules.Continue) { Blocking = Blocking.Always },
         // The members from before a restore must stop before Bootstrap starts new ones behind the same Service.
@@ -86,8 +89,8 @@ public static class RuleList
         // The budget and the identity of each PVC are up to date before any rule restarts or removes a member.
         new("Budget", DisruptionBudget.Reconcile),
         new("Claims", ClaimRules.Identify) { RunsWhilePaused = true },
-        // The volumes from before a restore are its fallback, so they are deleted only after Bootstrap has succeeded.
-        new("RetiredVolumes", RestoreRules.Volumes),
+        // Released volumes are deleted before Join, because they may occupy the capacity that a new member needs.
+        new("ReleasedVolumes", RetainedVolumes.DeleteReleased),
         new("FinishedCheck", SourceCheck.CleanUp),
         // Repair pods without waiting for a quorum. Rollback selects the template with which a stuck pod restarts.
         new("Rollback", Rollback.Start),

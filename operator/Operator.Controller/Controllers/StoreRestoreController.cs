@@ -89,6 +89,7 @@ sealed class StoreRestoreController(
         {
             RequestError = requestErrors.GetValueOrDefault(own)?.Message,
             SourceCheck = caches.SourceCheckOf(key, entity.Uid()),
+            Pods = pods,
         };
         var now = time.GetUtcNow().UtcDateTime;
         var run = RestoreRun.Decide(entity, context, now);

@@ -182,7 +182,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             : null;
     }
 
-    static StoreBackupStatus Fail(StoreBackupStatus status, string message, DateTime now) =>
+    internal static StoreBackupStatus Fail(StoreBackupStatus status, string message, DateTime now) =>
         status with
         {
             Phase = StoreBackupStatus.Failed,

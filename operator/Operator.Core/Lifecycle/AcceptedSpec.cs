@@ -52,6 +52,9 @@ public static class AcceptedSpec
                         spec.Storage.RetentionPolicy,
                         cluster.Spec.Storage.RetentionPolicy
                     ),
+                    ReleasedVolumes = spec
+                        .Storage.ReleasedVolumes?.Intersect(cluster.Spec.Storage.ReleasedVolumes ?? [])
+                        .ToList(),
                 },
             },
         };

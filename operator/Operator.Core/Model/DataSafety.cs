@@ -1,5 +1,4 @@
 using k8s.Models;
-using Operator.Api;
 
 namespace Operator.Core.Model;
 
@@ -28,7 +27,7 @@ static class DataSafety
             Step.DeleteClaim delete
                 when !IsServedByOthers(diagnosis, delete.Member)
                     && !diagnosis.View.Claims.Any(claim =>
-                        claim.Metadata.Uid == delete.Uid && IsDiscarded(diagnosis.View, claim)
+                        claim.Metadata.Uid == delete.Uid && IsReleased(diagnosis, claim)
                     ) =>
                 $"PVC {delete.Claim} is retained because its data is not served by a majority of the other members",
             Step.SetClaimOwner { Owned: true } own when !diagnosis.View.Spec.DeletesData =>
@@ -51,17 +50,11 @@ static class DataSafety
         && diagnosis.HealthyVoters.Count() >= MemberList.Quorum(membership.Members.Count(one => !one.Learner));
 
     /// <summary>
-    /// Returns whether the PVC contains data that the user agreed to discard through StoreRestore.spec.confirm. The
-    /// restored cluster must already be bootstrapped. Regardless of the status, a PVC is never considered discarded if
-    /// it carries the current cluster token or is marked for retention. PVCs that were created after the restore
-    /// started are also kept, because a user may have created them from a snapshot to inspect the old data.
+    /// Returns whether the user has released this very PVC, and the cluster runs without it. Until the cluster has a
+    /// quorum, the PVC may be the fallback of a restore, and the members are not known for certain.
     /// </summary>
-    public static bool IsDiscarded(ClusterView view, V1PersistentVolumeClaim claim) =>
-        view is { IsBootstrapped: true, Status.InPlaceRestore: { Retired: { } retired } inPlaceRestore }
-        && MemberName.FromClaimName(view.Name, claim.Metadata.Name) is { } member
-        && retired.Contains(member.ToString())
-        && VolumeIdentity.Of(claim) is var mark
-        && mark?.Token != view.Status.ClusterToken
-        && mark is not { Removed: RetentionPolicySpec.Retain or VolumeIdentity.Repaired }
-        && !(claim.Metadata.CreationTimestamp > inPlaceRestore.StartedAt);
+    public static bool IsReleased(Diagnosis diagnosis, V1PersistentVolumeClaim claim) =>
+        diagnosis.View is { IsBootstrapped: true, Membership: not null } view
+        && view.Spec.Storage.ReleasedVolumes?.Contains(claim.Metadata.Uid) == true
+        && diagnosis.Members.All(member => member.Name.Claim != claim.Metadata.Name);
 }

@@ -160,6 +160,8 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
             };
         if (health.State != MemberState.Ready)
             return health;
+        if (view.Status.Quiesce is not null && report is null)
+            return new Health(MemberState.NotReady, Reason.Restoring, $"member {name} is quiesced for a safety backup");
         var isManaged = view.Spec.IsAuthRequested || view.Status.Auth is not null;
         // Prefer the member's own response, because the pod status can be stale for up to half a minute after a node
         // failure.

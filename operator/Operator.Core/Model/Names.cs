@@ -34,6 +34,9 @@ public static class Ports
     /// <summary>The backup agent's port for backup requests.</summary>
     public const int AgentControl = 2386;
 
+    /// <summary>The client port of a quiesced member. No Service forwards to it, and only the agents use it.</summary>
+    public const int Quiesced = 2387;
+
     public static V1ContainerPort ContainerPort(string name, int port) =>
         new()
         {
@@ -154,6 +157,9 @@ public static class Annotations
 
     /// <summary>The annotation that names the StoreRestore whose backups a pod checks.</summary>
     public const string Restore = "storecluster.io/restore";
+
+    /// <summary>The pod annotation that contains the start time of the attempt for which the pod is quiesced.</summary>
+    public const string QuiescedAt = "storecluster.io/quiesced-at";
 
     /// <summary>The annotation that contains the fingerprint of the spec of a pod that checks an image.</summary>
     public const string ImageCheck = "storecluster.io/image-check";

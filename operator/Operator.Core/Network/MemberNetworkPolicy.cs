@@ -42,7 +42,12 @@ public static class MemberNetworkPolicy
                     Ingress =
                     [
                         // Backup agents connect to the client port of every member.
-                        Rule([new V1NetworkPolicyPeer { PodSelector = members }], Ports.Peer, Ports.Client),
+                        Rule(
+                            [new V1NetworkPolicyPeer { PodSelector = members }],
+                            Ports.Peer,
+                            Ports.Client,
+                            Ports.Quiesced
+                        ),
                         Rule(
                             [NamespacePeer(peers.Operator)],
                             [

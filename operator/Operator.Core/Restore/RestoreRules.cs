@@ -10,18 +10,17 @@ namespace Operator.Core.Restore;
 /// next incarnation of the cluster.
 /// </summary>
 /// <remarks>
-/// 1. A StoreRestore has been confirmed and its safety backup is complete. The UID of the StoreRestore is recorded in
-///    the status as the new cluster token. The status also records the new incarnation, the restore source, and the
-///    revision that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to
-///    the new incarnation. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as
-///    a quota rejects that PVC, or the <see cref="SourceCheck"/> has not passed, the old members keep serving.
+/// 1. A StoreRestore has been confirmed. The old volumes remain, so Kubernetes must admit an additional PVC. As long as
+///    a quota rejects that PVC, or the <see cref="SourceCheck"/> has not passed, the old members keep serving. They are
+///    then quiesced for the final safety backup (see <see cref="QuiesceRules"/>). After that, the UID of the
+///    StoreRestore is recorded in the status as the new cluster token, together with the new incarnation, the restore
+///    source, and the revision that the restored cluster must exceed. All later steps belong to the new incarnation.
 /// 2. The StatefulSets of all members with numbers up to <see cref="InPlaceRestoreStatus.RetiredThrough"/> are deleted,
 ///    and the operator waits for their pods to terminate. This ensures that no client can write to the old cluster once
 ///    the new cluster is running behind the same Services.
-/// 3. The bootstrap rule creates the seed member as usual, with a new member number and the restore init container. The
-///    old volumes are untouched until the seed member responds, so a corrupt backup causes no data loss.
-/// 4. Once the cluster has bootstrapped, the Scale and Join rules add the other members, and the old volumes are
-///    treated like the volumes of removed members.
+/// 3. The bootstrap rule creates the seed member as usual, with a new member number and the restore init container.
+/// 4. Once the cluster has bootstrapped, the Scale and Join rules add the other members. The old volumes stay until a
+///    user releases them.
 /// Old and new members can never form a cluster together. They have different tokens and therefore different cluster
 /// IDs, and member numbers are never reused.
 /// </remarks>
@@ -43,33 +42,7 @@ static class RestoreRules
         // Incarnation numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier
         // confirmation from applying to the recreated cluster.
         if (next == view.Incarnation + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
-        {
-            // The old volumes must be kept until the restored cluster is serving. A PVC that is marked for deletion
-            // would be removed as soon as its pod stops.
-            if (
-                view.IsBootstrapped
-                && diagnosis.Members.Select(ClaimState.StopBlocker).OfType<string>().FirstOrDefault() is { } lost
-            )
-                return new Decision.Decline(
-                    Reason.VolumeDeleting,
-                    $"{lost}, and the restore could still fail after that data is lost. See the StorageHealthy"
-                        + $" condition for how to keep the data, or delete that pod if the data is not needed"
-                );
-            // Pods on lost nodes may already be terminating, and Retire force-deletes them.
-            if (
-                view.IsBootstrapped
-                && diagnosis
-                    .Members.Select(member => ClaimState.ForceDeleteBlocker(view, member, "a restore"))
-                    .FirstOrDefault(lost => lost is not null)
-                    is { } risk
-            )
-                return new Decision.Decline(Reason.VolumeDeleting, risk);
-            if (SourceCheck.Require(view, restore, source) is { } check)
-                return check;
-            return view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity
-                ? new BeginInPlaceRestore(source, CreateStatus(view, restore, approved))
-                : new DryRunVolume(NextVolume(view));
-        }
+            return Start(diagnosis, restore, source);
 
         // Resume a restore whose status was lost. The cluster token and the incarnation have already been recovered
         // from the StatefulSet of the new seed member.
@@ -79,6 +52,41 @@ static class RestoreRules
             && view.Status.ClusterToken == restore.Metadata.Uid
             ? new ResumeInPlaceRestore(source, RecoverStatus(view, restore, approved))
             : null;
+    }
+
+    /// <summary>
+    /// Returns a message with a remedy if stopping the members would destroy a volume, or <c>null</c> otherwise. A PVC
+    /// that is marked for deletion is removed as soon as its pod stops.
+    /// </summary>
+    public static string? FindDataAtRisk(Diagnosis diagnosis)
+    {
+        if (diagnosis.Members.Select(ClaimState.StopBlocker).OfType<string>().FirstOrDefault() is { } lost)
+            return $"{lost}, and the restore could still fail after that data is lost. See the StorageHealthy"
+                + $" condition for how to keep the data, or delete that pod if the data is not needed";
+        // Pods on lost nodes may already be terminating, and Retire force-deletes them.
+        return diagnosis
+            .Members.Select(member => ClaimState.ForceDeleteBlocker(diagnosis.View, member, "a restore"))
+            .FirstOrDefault(risk => risk is not null);
+    }
+
+    static Decision? Start(Diagnosis diagnosis, StoreRestore restore, RestoreSpec source)
+    {
+        var view = diagnosis.View;
+        var begin = new BeginInPlaceRestore(source, CreateStatus(view, restore, restore.Status!));
+        // The checks have passed, and the Quiesce rule has waited for the backup.
+        if (view.Status.Quiesce is not null)
+            return begin;
+        var mustQuiesce = QuiesceRules.IsRequired(restore.Status!);
+        // The status was lost, and the members that are serving must be found again first.
+        if (mustQuiesce && !view.IsBootstrapped)
+            return null;
+        if (view.IsBootstrapped && FindDataAtRisk(diagnosis) is { } risk)
+            return new Decision.Decline(Reason.VolumeDeleting, risk);
+        if (SourceCheck.Require(view, restore, source) is { } check)
+            return check;
+        if (!(view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity))
+            return new DryRunVolume(NextVolume(view));
+        return mustQuiesce ? QuiesceRules.Start(view, restore) : begin;
     }
 
     /// <summary>Returns the PVC that the next member's StatefulSet would create.</summary>
@@ -116,35 +124,18 @@ static class RestoreRules
     }
 
     /// <summary>
-    /// Records that the volumes of the previous incarnation are retained permanently. A later change of the policy to
-    /// Delete applies only to members that leave afterward.
+    /// Clears the list of retired members once the restored cluster has bootstrapped. After a rollback to 0.1.0, the
+    /// operator would delete the volumes of the listed members.
     /// </summary>
     public static Decision? RetainVolumes(Diagnosis diagnosis) =>
-        diagnosis.View is { IsBootstrapped: true, Status.InPlaceRestore.Retired.Count: > 0 } view
-        && view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete
+        diagnosis.View is { IsBootstrapped: true, Status.InPlaceRestore.Retired.Count: > 0 }
             ? new RetainRetiredVolumes()
             : null;
-
-    /// <summary>Deletes the volumes of the previous incarnation once they are no longer needed as a fallback.</summary>
-    public static Decision? Volumes(Diagnosis diagnosis)
-    {
-        var view = diagnosis.View;
-        if (view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete)
-            return null;
-        var left =
-            from claim in view.Claims
-            where claim.Metadata.DeletionTimestamp is null && DataSafety.IsDiscarded(view, claim)
-            let member = MemberName.FromClaimName(view.Name, claim.Metadata.Name)
-            where member is not null
-            select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid);
-        return view.NextStep(left);
-    }
 
     static InPlaceRestoreStatus CreateStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
         var former = view.Status.InPlaceRestore;
-        // Volumes that were retained before the restore are not cleaned up. A member that is being removed is included
-        // explicitly, because its volume may be its only remaining object.
+        // A member that is being removed is included explicitly, because its volume may be its only remaining object.
         IEnumerable<string> leaving = view.Status.Operation is { Kind: Operations.Remove } removal
             ? [removal.Member]
             : [];
@@ -152,8 +143,7 @@ static class RestoreRules
             .StatefulSets.Where(view.Owns)
             .Select(set => set.Metadata.Name)
             .Concat(view.Membership?.Members.Select(member => member.Name?.ToString()).OfType<string>() ?? [])
-            .Concat(leaving)
-            .Concat(PendingVolumeDeletions(view));
+            .Concat(leaving);
         return new InPlaceRestoreStatus
         {
             Name = restore.Metadata.Name,
@@ -161,8 +151,7 @@ static class RestoreRules
             FormerClusterId = approved.ClusterId,
             AboveRevision = HighestRevision(view, approved),
             RetiredThrough = MemberNumbers.Next(view).Number - 1,
-            // If the current incarnation never bootstrapped, the volumes of the preceding incarnation have not been
-            // cleaned up yet, so they stay in the list.
+            // If the current incarnation never bootstrapped, the volumes of the preceding one remain the fallback.
             Retired =
             [
                 .. (view.IsBootstrapped ? [] : former?.Retired ?? [])
@@ -174,24 +163,13 @@ static class RestoreRules
         };
     }
 
-    /// <summary>Returns the previously removed members whose volumes are still waiting to be deleted.</summary>
-    static IEnumerable<string> PendingVolumeDeletions(ClusterView view) =>
-        view
-            .Claims.Where(claim =>
-                VolumeIdentity.Of(claim) is { Removed: RetentionPolicySpec.Delete } mark
-                && mark.Token == view.Status.ClusterToken
-            )
-            .Select(claim => MemberName.FromClaimName(view.Name, claim.Metadata.Name)?.ToString())
-            .OfType<string>();
-
     /// <summary>
     /// Reconstructs the restore status after it was lost. The seed member is the lowest-numbered member that has the
     /// current cluster token. All members with lower numbers belong to previous incarnations.
     /// </summary>
     /// <remarks>
     /// PVCs are checked in addition to StatefulSets, because a recreated StoreCluster adopts its PVCs before it creates
-    /// any StatefulSet. Only the volumes of the cluster that is being replaced are retired. Other volumes from previous
-    /// incarnations may have been retained intentionally.
+    /// any StatefulSet. Only the volumes of the cluster that is being replaced are the fallback.
     /// </remarks>
     static InPlaceRestoreStatus RecoverStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {

@@ -25,6 +25,9 @@ public sealed record RestoreContext(
 
     /// <summary>The pod that checks the backups before the members stop, if it exists.</summary>
     public V1Pod? SourceCheck { get; init; }
+
+    /// <summary>The members' pods, from which <see cref="Agents"/> were read.</summary>
+    public IReadOnlyList<V1Pod> Pods { get; init; } = [];
 }
 
 /// <summary>
@@ -33,11 +36,11 @@ public sealed record RestoreContext(
 /// </summary>
 /// <remarks>
 /// 1. The restore is planned. The status shows what will be restored, what will be lost, and the confirmation value.
-/// 2. The user confirms the restore, and the source in the status can no longer change. The safety backup is taken in
-///    the same way as a StoreBackup (see <see cref="BackupRun"/>). If the backup fails, the restore fails without
-///    changing anything.
+/// 2. The user confirms the restore, and the source in the status can no longer change. The first
+///    <see cref="SafetyBackup"/> is taken. If it fails, the restore fails without changing anything.
 /// 3. The phase changes to Restoring, which triggers the StoreCluster's planner (see <see cref="RestoreRules"/>). The
-///    planner makes all changes and records them in the status of the StoreCluster.
+///    planner makes all changes and records them in the status of the StoreCluster. It first quiesces the members, and
+///    waits for the final safety backup.
 /// 4. From then on, this class only tracks the progress until the cluster is ready.
 /// The confirmation value includes the incarnation that the restore replaces. The first change to the cluster
 /// increments the incarnation, so a confirmation cannot be reused.
@@ -57,7 +60,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         if (StaleConfirmation(restore, status, context.Cluster) is { } stale)
             return new RestoreRun(Fail(status, stale, now));
         if (status.Phase == StoreRestoreStatus.TakingSafetyBackup)
-            return TakeSafetyBackup(restore, status, context, now);
+            return SafetyBackup.TakeFirst(restore, status, context, now);
         var isRepair = restore.Spec.Member is not null;
         if (status.Phase is not (StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining))
             return new(isRepair ? RepairRun.Plan(restore, status, context, now) : Plan(restore, status, context, now));
@@ -68,6 +71,8 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             && cluster.Status.InPlaceRestore?.Uid != restore.Uid()
         )
             return new RestoreRun(Fail(status, $"nothing was changed, because {failure}", now));
+        if (cluster.Status.Quiesce is { } quiesce && quiesce.Uid == restore.Uid())
+            return SafetyBackup.TakeFinal(restore, status, context, now);
         return new(
             isRepair
                 ? RepairRun.TrackProgress(restore, status, cluster, now)
@@ -151,7 +156,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
                 Message = ConfirmationPrompt(restore.Spec, cluster, planned),
             };
-        return NeedsSafetyBackup(restore.Spec, cluster)
+        return SafetyBackup.IsNeeded(restore.Spec, cluster)
             ? planned with
             {
                 Phase = StoreRestoreStatus.TakingSafetyBackup,
@@ -170,28 +175,15 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     static string ConfirmationPrompt(StoreRestoreSpec spec, StoreCluster cluster, StoreRestoreStatus planned)
     {
         var loss = planned.CurrentRevision is { } current ? $" The cluster is currently at revision {current}." : "";
-        var kept = NeedsSafetyBackup(spec, cluster) ? ", but kept in a safety backup that is taken first" : "";
+        var kept = SafetyBackup.IsNeeded(spec, cluster) ? ", but kept in a safety backup that is taken first" : "";
         var currentValue = spec.Confirm is { } actual ? $" (currently {actual})" : "";
         var set = spec.BackupSetId is { } id ? $" in backup set {id}" : "";
-        var volumes =
-            cluster.Spec.Storage.RetentionPolicy.WhenScaled == RetentionPolicySpec.Delete
-                ? ". Its current volumes are then deleted, unless you first set"
-                    + " spec.storage.retentionPolicy.whenScaled to Retain"
-                : "";
         return $"set spec.confirm to {ConfirmationFor(cluster)}{currentValue} to restore StoreCluster {spec.Cluster} to"
             + $" {RestorePlan.Describe(planned.Source!)}{set}.{loss} Writes after the recovery point will be"
-            + $" removed from the cluster{kept}. The cluster is unavailable until the restore completes{volumes}"
+            + $" removed from the cluster{kept}. The cluster is unavailable until the restore completes, and its"
+            + $" current volumes are retained until you release them"
             + SiteAdvice.BeforeRepair(cluster);
     }
-
-    /// <summary>
-    /// Returns whether the restore needs a safety backup. A cluster whose current incarnation has not bootstrapped has
-    /// no data to back up.
-    /// </summary>
-    static bool NeedsSafetyBackup(StoreRestoreSpec spec, StoreCluster cluster) =>
-        spec.SafetyBackup != StoreRestoreSpec.None
-        && cluster.Status!.BootstrappedAt is not null
-        && cluster.Spec.Backup is not null;
 
     static long? RevisionOf(RestoreContext context) =>
         context.Agents.TrustedReport() is not null
@@ -201,85 +193,6 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
                     .Select(agent => agent.RecoverableRevision)
             )
             : context.Cluster!.Status!.Backup?.RecoverableRevision;
-
-    static RestoreRun TakeSafetyBackup(
-        StoreRestore restore,
-        StoreRestoreStatus status,
-        RestoreContext context,
-        DateTime now
-    )
-    {
-        if (context.Cluster is null)
-            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} no longer exists", now));
-        // The timeout does not run while the cluster is suspended. Otherwise the safety backup would time out, and the
-        // restore could proceed without it.
-        if (context.Cluster.Spec.Suspend)
-            return new RestoreRun(
-                status with
-                {
-                    SafetyBackup = null,
-                    StartedAt = null,
-                    Message =
-                        $"waiting for the safety backup: StoreCluster {restore.Spec.Cluster} is suspended; set"
-                        + $" spec.suspend to false. To cancel without changing anything, delete this StoreRestore",
-                }
-            );
-        status = status with { StartedAt = status.StartedAt ?? now };
-        var backup = new StoreBackup
-        {
-            Spec = new StoreBackupSpec { ClusterRef = new() { Name = restore.Spec.Cluster } },
-            Status = status.SafetyBackup,
-        };
-        var run = BackupRun.Decide(backup, context.Cluster, context.Agents, now, context.RequestError);
-        var taken = status with { SafetyBackup = run.Status };
-        // If no agent responds, the backup never leaves the Pending phase.
-        var hasFailed =
-            run.Status.Phase == StoreBackupStatus.Failed
-            || (
-                run.Status.Phase == StoreBackupStatus.Pending
-                && now - status.StartedAt >= TimeSpan.FromSeconds(backup.Spec.TimeoutSeconds)
-            );
-        return run.Status.Phase switch
-        {
-            // Check the recovery window again, because an agent may have discovered missing backup data since the
-            // restore was planned.
-            StoreBackupStatus.Succeeded when RestorePlan.CheckRecoveryWindow(status.Source!, context) is { } problem =>
-                new RestoreRun(taken with { Message = $"nothing has been changed yet: {problem}" }),
-            StoreBackupStatus.Succeeded => new RestoreRun(
-                taken with
-                {
-                    Phase = StoreRestoreStatus.Restoring,
-                    Message = "waiting for the operator to start restoring the StoreCluster",
-                }
-            ),
-            _ when hasFailed && restore.Spec.SafetyBackup == StoreRestoreSpec.IfPossible => new RestoreRun(
-                taken with
-                {
-                    Phase = StoreRestoreStatus.Restoring,
-                    Message =
-                        $"the safety backup failed ({run.Status.Message}), so the StoreCluster will be restored without"
-                        + $" it",
-                }
-            ),
-            StoreBackupStatus.Failed => new RestoreRun(
-                Fail(
-                    taken,
-                    $"the safety backup failed, and nothing was changed: {run.Status.Message}. Create a new"
-                        + $" StoreRestore, with safetyBackup: None if the current data is not needed",
-                    now
-                )
-            ),
-            _ => new RestoreRun(
-                taken with
-                {
-                    Message =
-                        $"waiting for the safety backup: {run.Status.Message}. To cancel without changing anything,"
-                        + $" delete this StoreRestore",
-                },
-                run.RequestFrom
-            ),
-        };
-    }
 
     static StoreRestoreStatus TrackProgress(
         StoreRestore restore,
@@ -321,13 +234,14 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
                 Message =
                     $"StoreCluster {restore.Spec.Cluster} was restored to {RestorePlan.Describe(status.Source!)} as"
                     + $" incarnation {status.IncarnationAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}"
+                    + ReleaseAdvice(cluster)
                     + SiteAdvice.AfterRepair(cluster),
                 CompletedAt = now,
             }
             : status with
             {
                 Phase = StoreRestoreStatus.Joining,
-                Message = $"the data has been restored; {ready?.Message}",
+                Message = $"the data has been restored; {ready?.Message}{ReleaseAdvice(cluster)}",
             };
     }
 
@@ -374,8 +288,15 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
             return "";
         var keep = cluster.Spec.DeletesData ? "set spec.storage.retentionPolicy.whenDeleted to Retain, then " : "";
         return $". To return to the previous data, {keep}delete StoreCluster {cluster.Metadata.Name} and apply it"
-            + $" again; the volumes of {string.Join(", ", retired)} are untouched until a restore succeeds";
+            + $" again; the volumes of {string.Join(", ", retired)} are untouched";
     }
+
+    /// <summary>The retained volumes may also occupy the quota or capacity that the new members need.</summary>
+    static string ReleaseAdvice(StoreCluster cluster) =>
+        cluster.Status!.RetainedVolumes is { Count: > 0 }
+            ? $". The previous volumes are retained; to delete them, run 'kubectl storecluster release-volumes"
+                + $" {cluster.Name()} -n {cluster.Namespace()}'"
+            : "";
 
     static string UndoAdvice(StoreRestore restore, StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: not null, BackupSetId: { } former }

@@ -18,6 +18,7 @@ public sealed record BeginInPlaceRestore(RestoreSpec Source, InPlaceRestoreStatu
             Incarnation = (status.Incarnation ?? 1) + 1,
             Restore = Source,
             InPlaceRestore = InPlaceRestore,
+            Quiesce = null,
             MemberHighWater = InPlaceRestore.RetiredThrough,
             ClusterId = null,
             BootstrappedAt = null,
@@ -48,9 +49,27 @@ public sealed record ResumeInPlaceRestore(RestoreSpec Source, InPlaceRestoreStat
         };
 }
 
-/// <summary>
-/// Retains the volumes of the previous incarnation permanently, even if the retention policy changes later.
-/// </summary>
+/// <summary>Starts an attempt to stop serving clients. See <see cref="QuiesceRules"/>.</summary>
+public sealed record BeginQuiesce(QuiesceStatus Quiesce) : Step.Journal("stopping the members for the safety backup")
+{
+    public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
+        status with
+        {
+            Quiesce = Quiesce,
+        };
+}
+
+/// <summary>Ends that attempt without a restore.</summary>
+public sealed record EndQuiesce() : Step.Journal("serving clients again")
+{
+    public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
+        status with
+        {
+            Quiesce = null,
+        };
+}
+
+/// <summary>Records that the volumes of the previous incarnation stay until a user releases them.</summary>
 public sealed record RetainRetiredVolumes() : Step.Journal("retaining the volumes from before the StoreRestore")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>

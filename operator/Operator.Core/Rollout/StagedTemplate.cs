@@ -87,7 +87,13 @@ static class StagedTemplate
     /// spec is available.
     /// </summary>
     public static V1StatefulSet RenderExisting(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        BootstrapMode.FromAnnotations(member.StatefulSet!) != mode && HasStableTemplate(diagnosis, member)
+        BootstrapMode.FromAnnotations(member.StatefulSet!) != mode
+            ? RenderCurrent(diagnosis, member, mode)
+            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet);
+
+    /// <summary>Renders an existing StatefulSet from the stable spec if it has that template.</summary>
+    public static V1StatefulSet RenderCurrent(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        HasStableTemplate(diagnosis, member)
             ? DesiredStatefulSet.FromStableSpec(diagnosis.View, member.Name, mode, member.StatefulSet)
             : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet);
 

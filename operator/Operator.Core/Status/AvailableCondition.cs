@@ -15,6 +15,11 @@ static class AvailableCondition
 {
     public static ConditionValue Evaluate(Diagnosis diagnosis)
     {
+        if (diagnosis.View.Status.Quiesce is { } quiesce)
+            return ConditionValue.False(
+                Reason.Restoring,
+                $"the members serve no clients while StoreRestore {quiesce.Name} takes its safety backup"
+            );
         if (
             diagnosis.View.Auth?.Enabled == false
             // A new standby gets its users with the copy, which status.replication reports.

@@ -15,7 +15,7 @@ static class DegradedCondition
     public static ConditionValue? Evaluate(Diagnosis diagnosis, Reason readiness)
     {
         var view = diagnosis.View;
-        if (view.Spec.Suspend)
+        if (view.Spec.Suspend || view.Status.Quiesce is not null)
             return null;
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
             return ConditionValue.True(failed.Health.Reason, failed.Health.Message);

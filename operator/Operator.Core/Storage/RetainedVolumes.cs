@@ -3,7 +3,7 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Storage;
 
-/// <summary>Builds status.retainedVolumes: the cluster's PVCs that no member uses.</summary>
+/// <summary>Lists the cluster's PVCs that no member uses, and deletes those that the user has released.</summary>
 static class RetainedVolumes
 {
     /// <summary>
@@ -25,12 +25,24 @@ static class RetainedVolumes
             .Select(claim => new RetainedVolumeStatus
             {
                 ClaimName = claim.Metadata.Name,
+                Uid = claim.Metadata.Uid,
                 ClusterId = VolumeIdentity.Of(claim)?.ClusterId,
-                Message = Reason(view, VolumeIdentity.Of(claim)),
+                Message = view.IsRetired(MemberName.FromClaimName(view.Name, claim.Metadata.Name))
+                    ? "contains data from before a StoreRestore, and is retained until you release it"
+                    : Reason(view, VolumeIdentity.Of(claim)),
             })
             .ToList();
         return retained.Count == 0 ? null : retained;
     }
+
+    public static Decision? DeleteReleased(Diagnosis diagnosis) =>
+        diagnosis.View.NextStep(
+            from claim in diagnosis.View.Claims
+            where claim.Metadata.DeletionTimestamp is null && DataSafety.IsReleased(diagnosis, claim)
+            let member = MemberName.FromClaimName(diagnosis.View.Name, claim.Metadata.Name)
+            where member is not null
+            select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid)
+        );
 
     static string Reason(ClusterView view, VolumeIdentity? mark) =>
         mark switch

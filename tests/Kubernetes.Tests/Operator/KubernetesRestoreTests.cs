@@ -61,8 +61,9 @@ public sealed class KubernetesRestoreTests(ITestOutputHelper output)
             );
             Assert.NotEqual(before.GetProperty("clusterID").GetString(), after.GetProperty("clusterID").GetString());
             Assert.Equal([$"{Name}-4", $"{Name}-5", $"{Name}-6"], StoreClusterFixture.Members(after));
+            // The previous volumes are retained.
             Assert.Equal(
-                3,
+                6,
                 (await Kubectl.GetAsync("pvc", "-l", $"storecluster.io/cluster={Name}"))
                     .GetProperty("items")
                     .GetArrayLength()

@@ -136,9 +136,10 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>
     /// Asserts that every acknowledged key exists, has the acknowledged revision, and was written only once.
     /// </summary>
-    public async Task AssertNoWritesLostAsync()
+    /// <param name="belowRevision">Limits the check to the writes that were acknowledged below this revision.</param>
+    public async Task AssertNoWritesLostAsync(long belowRevision = long.MaxValue)
     {
-        var expected = acknowledged.ToArray();
+        var expected = acknowledged.ToArray().Where(write => write.Value < belowRevision);
         var found = await ReadAllAsync();
         foreach (var (key, revision) in expected)
         {

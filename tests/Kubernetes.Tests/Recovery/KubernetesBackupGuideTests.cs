@@ -38,9 +38,7 @@ public sealed class KubernetesBackupGuideTests
 
         await cluster.RunAsync(Backups.Find("restore-cluster orders --at"), (ExampleTime, time));
         Assert.Equal("first", await cluster.Tenant.GetAsync());
-        var listed = await cluster.RunAsync(Backups.Find("kubectl storecluster backups orders"));
-        var backupSet = listed.Split("--backup-set ")[1].Split('\n')[0];
-        await cluster.RunAsync(Backups.Find("--backup-set ID"), ("ID", backupSet));
+        await UndoRestoreAsync(cluster);
         Assert.Equal("second", await cluster.Tenant.GetAsync());
 
         await LoseKeyAsync(cluster);
@@ -59,6 +57,45 @@ public sealed class KubernetesBackupGuideTests
         await cluster.RunAsync(Backups.Find("status orders-copy"));
         await cluster.RunAsync(
             "kubectl patch storetenant shop --type merge -p 'spec: {clusterRef: {name: orders-copy}}'"
+        );
+        Assert.Equal("second", await cluster.Tenant.GetAsync());
+    }
+
+    [Fact]
+    public async Task Undoing_a_restore_under_writers_loses_no_write_and_the_volumes_stay_until_released()
+    {
+        // A restored cluster starts above this revision. Its own writes are discarded by the undo.
+        const long restored = 1_000_000_000;
+        await using var cluster = await GuideCluster.PrepareAsync();
+        await cluster.CreateAsync(replicas: 3);
+        await cluster.Tenant.PutAsync("first");
+        await using var application = await StartWriterAsync(cluster, "orders", "orders-client-tls");
+        await using var tenant = await StartWriterAsync(cluster, "shop-tenant", "shop");
+        WritingClient[] writers = [application, tenant];
+        await Task.WhenAll(writers.Select(writer => writer.WaitForNextWriteAsync()));
+        var time = await PassSecondAsync();
+        await cluster.Tenant.PutAsync("second");
+        await cluster.RunAsync("kubectl storecluster etcdctl orders -- user add late --no-password");
+
+        await cluster.RunAsync(Backups.Find("restore-cluster orders --at"), (ExampleTime, time));
+        await cluster.UntilHealthyAsync();
+        Assert.Equal("first", await cluster.Tenant.GetAsync());
+        await UndoRestoreAsync(cluster);
+        await cluster.UntilHealthyAsync();
+
+        foreach (var writer in writers)
+        {
+            await writer.WaitForNextWriteAsync();
+            await writer.AssertNoWritesLostAsync(belowRevision: restored);
+        }
+        await cluster.RunAsync("kubectl storecluster etcdctl orders -- user get late");
+        Assert.Equal(ClaimsOf(first: 1, count: 9), await ListClaimsAsync(cluster));
+
+        await cluster.RunAsync(Backups.Find("release-volumes"));
+        await Kubectl.UntilAsync(
+            async () =>
+                await ListClaimsAsync(cluster) is var left && left == ClaimsOf(first: 7, count: 3) ? null : left,
+            GuideCluster.Limit
         );
         Assert.Equal("second", await cluster.Tenant.GetAsync());
     }
@@ -98,6 +135,30 @@ public sealed class KubernetesBackupGuideTests
                     )
             );
     }
+
+    static async Task UndoRestoreAsync(GuideCluster cluster)
+    {
+        var listed = await cluster.RunAsync(Backups.Find("kubectl storecluster backups orders"));
+        var backupSet = listed.Split("--backup-set ")[1].Split('\n')[0];
+        await cluster.RunAsync(Backups.Find("--backup-set ID"), ("ID", backupSet));
+    }
+
+    static async Task<WritingClient> StartWriterAsync(GuideCluster cluster, string service, string secret)
+    {
+        var files = await TenantClusterFixture.ReadSecretAsync(cluster.Namespace, secret);
+        return new WritingClient(
+            $"https://{service}.{cluster.Namespace}.svc:2379",
+            () => ServiceAddress.Dial(files["ca.crt"], files["tls.crt"], files["tls.key"]),
+            writeTimeout: TimeSpan.FromSeconds(10),
+            pause: TimeSpan.FromMilliseconds(50)
+        );
+    }
+
+    static Task<string> ListClaimsAsync(GuideCluster cluster) =>
+        Kubectl.RunAsync("get", "pvc", "-n", cluster.Namespace, "-o", "jsonpath={.items[*].metadata.name}");
+
+    static string ClaimsOf(int first, int count) =>
+        string.Join(' ', Enumerable.Range(first, count).Select(number => $"data-orders-{number}-0"));
 
     static async Task LoseKeyAsync(GuideCluster cluster)
     {

@@ -133,7 +133,6 @@ public sealed class KubernetesRecoveryTests
             """
         );
         await cluster.UntilReasonAsync("StorageHealthy", "DiskDamaged");
-        await cluster.RunAsync(Recovery.Find("whenScaled"));
         await cluster.RunAsync(Recovery.Find("--safety-backup None"));
         await cluster.UntilHealthyAsync();
         Assert.Equal("precious", await cluster.Tenant.GetAsync());

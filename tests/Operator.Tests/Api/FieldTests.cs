@@ -48,6 +48,7 @@ public sealed class FieldTests
             "The_StoreCluster_owns_its_PVCs_if_the_retention_policy_is_Delete",
         ["spec.storage.retentionPolicy.whenScaled"] =
             "The_PVC_of_a_removed_member_is_kept_if_the_retention_policy_is_Retain",
+        ["spec.storage.releasedVolumes"] = "Only_the_released_volumes_are_deleted_whatever_the_retention_policy",
         ["spec.auth.rootSecretRef.name"] = "Authentication_is_enabled_once_both_passwords_are_available",
         ["spec.auth.rootSecretRef.key"] = "An_unusable_root_Secret_is_reported_and_does_not_block_other_operations",
         ["spec.tls.client.issuer.selfSigned.validityHours"] = nameof(Certificate_lifetimes_follow_the_spec),

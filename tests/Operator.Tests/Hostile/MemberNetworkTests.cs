@@ -26,7 +26,7 @@ public sealed class MemberNetworkTests
         var policy = simulation.OperatorCaches().NetworkPolicies.Get(Simulation.Key("orders"))!;
         Assert.All(policy.Spec.Ingress, rule => Assert.NotEmpty(rule.FromProperty));
         Assert.Equal(
-            ["2380 2379", "2379 2380 2381 2385 2386", "2381 2385", "2379"],
+            ["2380 2379 2387", "2379 2380 2381 2385 2386", "2381 2385", "2379"],
             policy.Spec.Ingress.Select(rule => string.Join(' ', rule.Ports.Select(port => port.Port)))
         );
         simulation.Apply("orders", spec with { Network = new NetworkSpec { Policy = NetworkSpec.None } });

@@ -217,6 +217,29 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Release_volumes_lists_the_UIDs_of_the_confirmed_PVCs()
+    {
+        await CreateClusterAsync();
+        var kept = new
+        {
+            claimName = "data-orders-8-0",
+            uid = "uid-8",
+            message = "retained",
+        };
+        await SetStatusAsync(
+            new { retainedVolumes = new[] { kept, kept with { claimName = "data-orders-9-0", uid = "uid-9" } } }
+        );
+        Assert.Equal(1, (await plugin.RunAsync("release-volumes orders")).ExitCode);
+        Assert.Equal(1, (await plugin.RunAsync("release-volumes orders data-orders-1-0 --yes")).ExitCode);
+        Assert.Null((await ReadAsync()).Spec.Storage.ReleasedVolumes);
+
+        Assert.Equal(0, (await plugin.RunAsync("release-volumes orders data-orders-9-0 --yes --wait=false")).ExitCode);
+        Assert.Equal(["uid-9"], (await ReadAsync()).Spec.Storage.ReleasedVolumes);
+        Assert.Equal(1, (await plugin.RunAsync("release-volumes orders --yes --timeout 0s")).ExitCode);
+        Assert.Equal(["uid-8", "uid-9"], (await ReadAsync()).Spec.Storage.ReleasedVolumes);
+    }
+
+    [Fact]
     public async Task Restart_is_complete_only_when_the_status_confirms_it()
     {
         await CreateClusterAsync();

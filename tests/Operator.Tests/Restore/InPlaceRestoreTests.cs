@@ -179,7 +179,7 @@ public sealed class InPlaceRestoreTests
                 status with
                 {
                     Incarnation = 2,
-                    InPlaceRestore = InPlaceRestore(through: 0) with { AboveRevision = 500 },
+                    InPlaceRestore = InPlaceRestore(through: 0) with { AboveRevision = 500, Retired = null },
                 }
             )
             .ApprovedRestore(Approved(3));
@@ -229,72 +229,13 @@ public sealed class InPlaceRestoreTests
         Assert.Contains("--initial-cluster-token=uid-9", arguments);
     }
 
-    [Theory]
-    [InlineData(RetentionPolicySpec.Delete, true, true)]
-    [InlineData(RetentionPolicySpec.Delete, false, false)]
-    [InlineData(RetentionPolicySpec.Retain, true, false)]
-    public void Old_volumes_are_deleted_only_after_the_new_incarnation_bootstraps_and_if_the_policy_is_Delete(
-        string retention,
-        bool bootstrapped,
-        bool deleted
-    )
+    /// <summary>After a rollback to 0.1.0, the operator would delete the volumes of the listed members.</summary>
+    [Fact]
+    public void The_retention_of_old_volumes_is_recorded_even_while_the_cluster_is_suspended()
     {
-        var step = Restored(retention, bootstrapped).Plan().Step;
-        Assert.True(deleted == step is Step.DeleteClaim { Claim: "data-orders-1-0" }, $"{step}");
-        if (!deleted)
-            Assert.False(step is Step.DeleteClaim);
-    }
-
-    /// <summary>
-    /// Before the cluster is resumed, a user may change the retention policy to Delete, intending it to apply only to
-    /// future removals.
-    /// </summary>
-    [Fact]
-    public void The_retention_of_old_volumes_is_recorded_even_while_the_cluster_is_suspended() =>
-        Assert.IsType<RetainRetiredVolumes>(
-            Restored(RetentionPolicySpec.Retain, bootstrapped: true)
-                .Spec(spec => spec with { Suspend = true })
-                .Plan()
-                .Step
-        );
-
-    /// <summary>The member was removed earlier, while the retention policy was Retain.</summary>
-    [Fact]
-    public void An_old_volume_that_is_marked_as_retained_is_not_deleted() =>
-        Assert.Equal(
-            "data-orders-2-0",
-            Assert
-                .IsType<Step.DeleteClaim>(
-                    Restored(RetentionPolicySpec.Delete, bootstrapped: true)
-                        .Member(1, member => member.Removed = RetentionPolicySpec.Retain)
-                        .Plan()
-                        .Step
-                )
-                .Claim
-        );
-
-    [Fact]
-    public void Retained_old_volumes_are_kept_when_the_retention_policy_later_changes_to_Delete()
-    {
-        using var simulation = new Simulation();
-        var kept = new StorageSpec
-        {
-            RetentionPolicy = new RetentionPolicySpec { WhenScaled = RetentionPolicySpec.Retain },
-        };
-        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1) with { Storage = kept });
-        simulation.Restore("back", Confirmed);
-        simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
-        simulation.RunUntilSettled(Scenario.Cluster);
-        simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
-        simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.Equal(
-            ["data-orders-1-0", "data-orders-2-0"],
-            simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)
-        );
-        Assert.Equal(
-            "data-orders-1-0",
-            Assert.Single(simulation.Cluster(Scenario.Cluster).Status!.RetainedVolumes!).ClaimName
-        );
+        var world = Restored().Spec(spec => spec with { Suspend = true });
+        var step = Assert.IsType<RetainRetiredVolumes>(world.Plan().Step);
+        Assert.Null(step.Record(world.Cluster().Status!, World.Now).InPlaceRestore!.Retired);
     }
 
     /// <summary>
@@ -332,27 +273,14 @@ public sealed class InPlaceRestoreTests
     }
 
     /// <summary>Returns a restored cluster in which only the volumes of the previous incarnation remain.</summary>
-    static World Restored(string retention, bool bootstrapped) =>
+    static World Restored() =>
         RestoreStarted()
             .Member(1, Retired)
             .Member(2, Retired)
             .Member(3, Retired)
             .Member(4, member => member.ClusterId = "cafe")
-            .Spec(spec =>
-                spec with
-                {
-                    Replicas = 1,
-                    Storage = new StorageSpec { RetentionPolicy = new RetentionPolicySpec { WhenScaled = retention } },
-                }
-            )
-            .Status(status =>
-                status with
-                {
-                    ClusterId = bootstrapped ? "cafe" : null,
-                    BootstrappedAt = bootstrapped ? World.Now : null,
-                    MemberHighWater = 4,
-                }
-            );
+            .Spec(spec => spec with { Replicas = 1 })
+            .Status(status => status with { ClusterId = "cafe", BootstrappedAt = World.Now, MemberHighWater = 4 });
 
     [Fact]
     public void Losing_status_during_a_restore_does_not_bootstrap_an_empty_cluster()
@@ -436,10 +364,7 @@ public sealed class InPlaceRestoreTests
                 simulation.Cluster(Scenario.Cluster).Status!.InPlaceRestore!.Name
             )
         );
-        Assert.Equal(
-            ["data-orders-4-0", "data-orders-5-0", "data-orders-6-0"],
-            simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)
-        );
+        Assert.Equal(Enumerable.Range(1, 6).Select(number => $"data-orders-{number}-0"), simulation.ClaimNames);
     }
 
     static bool HasReachedStage(Simulation simulation, string stage)

@@ -333,7 +333,6 @@ public sealed class DataRetentionTests
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Orders, Scenario.Spec(1));
-        simulation.Store.Backups.DeletedAfterCheck.Add("backups");
         simulation.Restore(
             "back",
             new StoreRestoreSpec
@@ -347,6 +346,7 @@ public sealed class DataRetentionTests
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Orders)
         );
+        simulation.Store.Backups.Buckets.Remove("backups");
         const string ExpectedMessage = "volumes of orders-1 are untouched";
         simulation.RunUntil(
             () => simulation.Restore("back").Status!.Message!.Contains(ExpectedMessage, StringComparison.Ordinal),
@@ -530,6 +530,7 @@ public sealed class DataRetentionTests
             }
         );
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
+        simulation.ReleaseVolumes(Orders, name.Name);
         simulation.RunUntilBackedUp(Orders);
         Assert.Null(simulation.Table.Get(plural, name));
         simulation.Table.Create(plural, previous);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Operator.Api;
 using Operator.Core.Model;
 
 namespace Operator.Tests;
@@ -8,7 +9,8 @@ namespace Operator.Tests;
 /// after its member and pod are gone, and only while a majority of the other members serves the data. A new cluster
 /// must not be bootstrapped while earlier data exists, unless the user requested it.
 /// Once the status shows that a StoreRestore has replaced a cluster, these rules no longer protect the old cluster.
-/// However, its volumes must remain until the new cluster is bootstrapped.
+/// However, a safety backup must have all of its writes, and its volumes must remain until the new cluster is
+/// bootstrapped and the user has released them.
 /// </summary>
 sealed class SafetyChecker(Simulation simulation, TimeProvider time)
 {
@@ -75,6 +77,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
     public void CheckIncarnations()
     {
         CheckNewClusters();
+        CheckSafetyBackup();
         if (simulation.Store.Groups.Count < 2)
             return;
         var running = simulation
@@ -110,6 +113,23 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
                     $"a new cluster was bootstrapped although {ObjectTable.KeyOf(hidden).Name} contains data"
                 );
         }
+    }
+
+    /// <summary>Checks that the cluster that a restore has replaced has no writes after the safety backup.</summary>
+    void CheckSafetyBackup()
+    {
+        var cluster = simulation.Table.Get("storeclusters", Simulation.Key(Scenario.Cluster));
+        if (
+            cluster?["status"]?["journal"]?["inPlaceRestore"] is not { } started
+            || simulation.Table.Get("storerestores", Simulation.Key((string)started["name"]!)) is not { } restore
+            || (string?)restore["metadata"]!["uid"] != (string?)started["uid"]
+            || restore["status"]?["safetyBackup"] is not { } backup
+            || (string?)backup["phase"] != StoreBackupStatus.Succeeded
+        )
+            return;
+        var replaced = simulation.Store.Groups.Single(group => $"{group.Id:x}" == (string?)backup["clusterID"]);
+        if (replaced.Revision > (long)backup["revision"]!)
+            Violations.Add($"revision {replaced.Revision} was acknowledged after safety backup {backup["id"]}");
     }
 
     static bool IsRestored(JsonObject cluster) => cluster["status"]?["journal"]?["inPlaceRestore"] is not null;
@@ -166,6 +186,14 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
         )
             Violations.Add($"{write} before the restored cluster was bootstrapped");
         if (
+            simulation.Table.Get("persistentvolumeclaims", Simulation.Key($"data-{pod}"))?["metadata"] is { } volume
+            && simulation.Store.DiskOf((string)volume["uid"]!).Group is { } former
+            && IsReplaced(former)
+            && simulation.Cluster(Scenario.Cluster).Spec.Storage.ReleasedVolumes?.Contains((string)volume["uid"]!)
+                != true
+        )
+            Violations.Add($"{write} although a restore replaced it and the user has not released it");
+        if (
             simulation.Store.Groups.Any(group =>
                 !IsAbandoned(group) && group.Members.Any(member => $"{member.Name}-0" == pod)
             )
@@ -186,7 +214,7 @@ sealed class SafetyChecker(Simulation simulation, TimeProvider time)
     /// <summary>Returns the number of running voters whose pods are not about to terminate.</summary>
     int Serving(StoreGroup group) =>
         group.Voters.Count(voter =>
-            voter.Process is { CanReachPeers: true }
+            voter.Process is { CanReachPeers: true, ServesClients: true }
             && simulation.Table.Get("pods", Simulation.Key($"{voter.Name}-0")) is { } pod
             && pod["metadata"]!["deletionTimestamp"] is null
             && HasOwner(pod)

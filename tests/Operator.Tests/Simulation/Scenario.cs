@@ -466,9 +466,26 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
             simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             Assert.Equal([null, "s3://backups"], simulation.Store.Groups.Select(group => group.RestoredFrom));
-            Assert.Equal(
-                ["data-orders-4-0", "data-orders-5-0", "data-orders-6-0"],
-                simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)
+            simulation.ReleaseVolumes(Cluster, "data-orders-1-0", "data-orders-2-0", "data-orders-3-0");
+            simulation.Run(TimeSpan.FromSeconds(30));
+            Assert.Equal(["data-orders-4-0", "data-orders-5-0", "data-orders-6-0"], simulation.ClaimNames);
+        }),
+        new("restore deleted while the members are quiesced", simulation =>
+        {
+            simulation.ApplyBackedUp(Cluster, Spec(3));
+            simulation.Restore(
+                "back",
+                new StoreRestoreSpec
+                {
+                    ClusterRef = new() { Name = Cluster },
+                    Confirm = "orders@incarnation=1",
+                }
+            );
+            simulation.RunUntilQuiescedWithStuckAgents("back");
+            simulation.Delete("storerestores", "back");
+            simulation.RunUntilBackedUp(Cluster);
+            Assert.All(Assert.Single(simulation.Store.Groups).Members, member =>
+                Assert.True(member.Process!.ServesClients)
             );
         }),
         new("restore from a missing bucket canceled, then restored twice from another bucket", simulation =>
@@ -522,7 +539,7 @@ sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFacto
                 [null, "s3://second", "s3://second"],
                 simulation.Store.Groups.Select(group => group.RestoredFrom)
             );
-            Assert.Single(simulation.Table.List("persistentvolumeclaims"));
+            Assert.Equal(4, simulation.ClaimNames.Count);
         }),
         new(
             "deleted and immediately recreated while the previous members still respond",

@@ -64,6 +64,8 @@ sealed class SimulatedBackups(TimeProvider time)
         var path = request.RequestUri!.AbsolutePath;
         if (process.Agent is not { } flags)
             throw new HttpRequestException($"connection refused: no agent at {process.Ip}");
+        if (flags["endpoints"].Split(':')[^1] != process.Flags["listen-client-urls"].Split(':')[^1])
+            throw new HttpRequestException($"the agent at {process.Ip} cannot reach its member");
         if (!isPlaintext && !flags.ContainsKey("listen-control-urls"))
             throw new HttpRequestException($"connection refused: the agent at {process.Ip} has no TLS listener");
         if (path == "/full" && isPlaintext && flags.ContainsKey("cert"))

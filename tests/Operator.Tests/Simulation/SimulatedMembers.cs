@@ -38,6 +38,8 @@ sealed class SimulatedMembers(
     {
         if (store.At(endpoint.Ip) is not { } process || store.ShouldDrop())
             throw new HttpRequestException($"connection refused: {endpoint.Ip}");
+        if (endpoint.Port == Ports.Client && !process.ServesClients)
+            throw new HttpRequestException($"connection refused: {endpoint.Ip} is quiesced");
         if (endpoint.Port == Ports.Agent)
             return store.Backups.Respond(process, request, writes, isPlaintext: true);
         if (tls?.Handshake(process, endpoint, onCertificate) is { } rejection)

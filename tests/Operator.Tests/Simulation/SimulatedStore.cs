@@ -26,6 +26,10 @@ sealed record StoreProcess(string Ip, string Name, StoreGroup Group, ulong Membe
     public bool Listens(string scheme) =>
         Flags["listen-client-urls"].Contains($"{scheme}://", StringComparison.Ordinal);
 
+    /// <summary>Whether the process listens on the port that clients and the operator use.</summary>
+    public bool ServesClients =>
+        Flags["listen-client-urls"].Contains($":{Core.Model.Ports.Client}", StringComparison.Ordinal);
+
     public bool RequiresClientCertificate => Flags.ContainsKey("trusted-ca-file");
 
     /// <summary>The setup password, or <c>null</c> unless the process runs with --require-auth.</summary>
@@ -246,7 +250,8 @@ sealed class SimulatedStore(TimeProvider time, Random? random)
             Elect(group);
             if (group.Leader is null)
                 continue;
-            group.Committed += WritesPerTick;
+            if (group.Members.Any(member => member.Process is { ServesClients: true }))
+                group.Committed += WritesPerTick;
             foreach (var member in group.Members.Where(member => member.Process is not null))
             {
                 var disk = member.Process!.Disk;

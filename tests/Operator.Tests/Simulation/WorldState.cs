@@ -50,6 +50,8 @@ static class WorldState
         "time",
         "managedFields",
         "planTime",
+        "quiesceTime",
+        "releasedVolumes",
         "currentRevision",
         "safetyBackup",
         "aboveRevision",

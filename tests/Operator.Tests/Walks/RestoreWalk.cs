@@ -442,10 +442,12 @@ sealed class RestoreWalk : IWalk
                     + $" {restore.Status.Message}\n{Describe()}"
             );
         var wanted = Cluster.Status!.Members!.Select(member => $"data-{member.Name}-0").ToList();
+        bool IsRetired(string claim) =>
+            MemberName.FromClaimName(Scenario.Cluster, claim)?.Number <= Cluster.Status.InPlaceRestore?.RetiredThrough;
         var volumes = simulation
             .Table.List("persistentvolumeclaims")
             .Select(claim => ObjectTable.KeyOf(claim).Name)
-            .Where(name => !retainedClaims.Contains(name) || wanted.Contains(name))
+            .Where(name => !(retainedClaims.Contains(name) || IsRetired(name)) || wanted.Contains(name))
             .ToList();
         Assert.True(
             wanted.Order(StringComparer.Ordinal).SequenceEqual(volumes.Order(StringComparer.Ordinal)),

@@ -1,0 +1,35 @@
+using Operator.Api;
+
+namespace Operator.Tests;
+
+/// <summary>The actions with which simulations follow an in-place restore and release its volumes.</summary>
+static class RestoreActions
+{
+    extension(Simulation simulation)
+    {
+        public List<string> ClaimNames =>
+            [.. simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)];
+
+        /// <summary>Sets spec.storage.releasedVolumes to the UIDs of the named PVCs.</summary>
+        public void ReleaseVolumes(string cluster, params string[] claims)
+        {
+            var uids = claims.Select(claim =>
+                (string)simulation.Table.Get("persistentvolumeclaims", Simulation.Key(claim))!["metadata"]!["uid"]!
+            );
+            var spec = simulation.Cluster(cluster).Spec;
+            simulation.Apply(cluster, spec with { Storage = spec.Storage with { ReleasedVolumes = [.. uids] } });
+        }
+
+        /// <summary>Runs until a restore waits for a final safety backup that the agents never take.</summary>
+        public void RunUntilQuiescedWithStuckAgents(string restore)
+        {
+            simulation.RunUntilRestore(restore, StoreRestoreStatus.Restoring);
+            simulation.Store.Backups.Stuck = true;
+            simulation.RunUntil(
+                () => simulation.Restore(restore).Status!.SafetyBackup?.Phase == StoreBackupStatus.Running,
+                TimeSpan.FromMinutes(5),
+                () => $"{simulation.Restore(restore).Status}"
+            );
+        }
+    }
+}
