@@ -7,6 +7,9 @@ namespace Operator.Cli.Commands;
 /// <summary>Lists retained PVCs in spec.storage.releasedVolumes, and waits for their deletion.</summary>
 static class ReleaseVolumesCommand
 {
+    /// <summary>The CRD's limit for the list. Further PVCs need another run.</summary>
+    const int MaxReleased = 64;
+
     public static readonly Argument<string[]> Claims = new("PVC")
     {
         Description = "PVCs to delete. Defaults to all that status.retainedVolumes lists",
@@ -47,7 +50,7 @@ static class ReleaseVolumesCommand
             );
         if (retained.Any(volume => volume.Uid is null))
             throw new PluginException("the operator is too old to release volumes; upgrade it and its CRDs");
-        return [.. retained.Where(volume => names.Length == 0 || names.Contains(volume.ClaimName))];
+        return [.. retained.Where(volume => names.Length == 0 || names.Contains(volume.ClaimName)).Take(MaxReleased)];
     }
 
     static IReadOnlyList<RetainedVolumeStatus> RetainedBy(StoreCluster cluster) =>

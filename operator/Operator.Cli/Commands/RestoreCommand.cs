@@ -43,7 +43,7 @@ static class RestoreCommand
 
     static readonly Option<string> SafetyBackup = new("--safety-backup")
     {
-        Description = "Whether to back up the current data first: Required, IfPossible or None",
+        Description = "Whether to back up every acknowledged write first: Required, IfPossible or None",
         DefaultValueFactory = _ => StoreRestoreSpec.Required,
     };
 
