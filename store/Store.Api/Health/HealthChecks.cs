@@ -8,6 +8,7 @@ using Store.Api.Maintenance;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Http;
+using Store.Rpc.Pipeline;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Engine;
@@ -24,6 +25,8 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
 {
     /// <summary>Rate-limits failure logs, because any client can call these endpoints at any rate.</summary>
     readonly TokenBucket failureLogLimiter = TokenBucket.ForLogLines(TimeProvider.System);
+
+    public MemberRole Role { get; init; } = MemberRole.WithoutSites;
 
     Check Serializable => new("serializable_read", _ => new(SerializableProblem()));
 
@@ -50,6 +53,7 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
         var problem = AlarmProblem(excluded)
             ?? (serializable ? null : node.Status.RecoveryText)
             ?? LeaderProblem(serializable)
+            ?? (serializable ? null : SitesProblem())
             ?? await RangeProblemAsync(serializable, http.RequestAborted);
         if (problem is null)
             HealthMetrics.Successes.Add();
@@ -85,6 +89,9 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
 
         return null;
     }
+
+    /// <summary>Readiness is not affected, because the other sites must be able to reach a waiting member.</summary>
+    string? SitesProblem() => Role.AwaitsResume(node.View) ? $"WAITING FOR SITES: {MemberRole.ResumeAdvice}" : null;
 
     string? LeaderProblem(bool serializable)
     {
@@ -206,6 +213,9 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
             var error = await node.ReadIndexAsync(cancellationToken).AsTask().WaitAsync(timeout, cancellationToken);
             if (error == StoreError.None)
                 error = node.StateError;
+            // A rolling restart must not stop the confirmed members before this one has reached them.
+            if (error == StoreError.None && !Role.Confirmation.IsSettled)
+                error = StoreError.ClusterWaiting;
             return error == StoreError.None ? SerializableProblem() : StatusMapping.ToStatus(error).Detail;
         }
         catch (TimeoutException)

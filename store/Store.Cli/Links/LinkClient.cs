@@ -68,6 +68,9 @@ sealed class LinkClient(Invocation run, string tenant)
     public Task<ReplicationStatus> PromoteAsync(PromoteRequest request) =>
         CallAsync((links, options) => links.PromoteAsync(new(request) { Tenant = tenant }, options));
 
+    public Task<ReplicationStatus> ResumeAsync(ResumeRequest request) =>
+        CallAsync((links, options) => links.ResumeAsync(request, options));
+
     public Task<ReplicationStatus> CancelAsync(bool remove, bool force)
     {
         var request = new CancelRequest

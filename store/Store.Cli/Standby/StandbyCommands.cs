@@ -21,6 +21,7 @@ public static class StandbyCommands
         {
             StatusCommand.Create(),
             PromoteCommand.Create(),
+            ResumeCommand.Create(),
             CancelCommand.Create(),
             LostWritesCommand.Create(),
             RejoinCommand.Create(),

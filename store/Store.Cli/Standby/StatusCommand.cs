@@ -11,7 +11,7 @@ static class StatusCommand
 {
     static readonly Option<bool> Check = new("--check")
     {
-        Description = "Exit with 1 if the cluster has no complete copy of the data, or its link has a problem.",
+        Description = "Exit with 1 if the cluster is waiting, has no complete copy of the data, or its link has a problem.",
     };
 
     public static Command Create() =>
@@ -32,7 +32,7 @@ static class StatusCommand
             is { Link.Stage: LinkStage.Copying }
                 or { Link.Divergence: not null }
                 or { Progress.Problem: not null };
-        return isFailing && run.Has(Check) ? 1 : 0;
+        return (isFailing || status.WaitId.Length > 0) && run.Has(Check) ? 1 : 0;
     }
 
     static string[][] Fields(ReplicationStatus status) =>
@@ -43,6 +43,12 @@ static class StatusCommand
                 "Last primary:",
                 status.PrimaryUrls.Count > 0
                     ? ControlCharacters.Escape($"{status.Latest.Site} ({string.Join(',', status.PrimaryUrls)})")
+                    : "",
+            ],
+            [
+                "Waiting:",
+                status.WaitId.Length > 0
+                    ? "for contact with every site; if none was promoted, run 'store standby resume'"
                     : "",
             ],
             ["Revision:", $"{status.Header.Revision}"],

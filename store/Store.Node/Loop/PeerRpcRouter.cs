@@ -17,6 +17,7 @@ sealed class PeerRpcRouter(
     PublishedStatus status,
     MembershipRequests membership,
     ContentComparer content,
+    PeerConfirmations confirmations,
     PeerNetwork network,
     NodeOptions options,
     TimeProvider time
@@ -26,6 +27,7 @@ sealed class PeerRpcRouter(
     public async Task<PeerRpcResponse> HandleAsync(PeerRpcRequest request, CancellationToken cancellationToken) =>
         request.Method switch
         {
+            _ when PeerConfirmations.IsQuery(request) => confirmations.Respond(),
             PeerRpcMethod.RenewLease => await inbox.Renew(new LeaseId(request.Argument)),
             PeerRpcMethod.LeaseTimeToLive => await TimeToLiveAsync(new LeaseId(request.Argument)),
             PeerRpcMethod.ChangeMembership => await ChangeMembershipAsync(request, cancellationToken),

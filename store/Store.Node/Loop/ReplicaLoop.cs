@@ -106,7 +106,8 @@ public sealed class ReplicaLoop : INode, IDisposable
         Compaction = new CompactionDriver(replica, TimeSlice, time);
         Membership = new MembershipRequests(proposals, inbox, status, network, options, time);
         Content = new ContentComparer(inbox, status, view, network, logger);
-        PeerRpc = new PeerRpcRouter(inbox, status, Membership, Content, network, options, time);
+        Confirmations = new PeerConfirmations(network, status, options);
+        PeerRpc = new PeerRpcRouter(inbox, status, Membership, Content, Confirmations, network, options, time);
 
         Timings = new LogTimings(time);
         applyReporter = new ApplyReporter(options.SlowApplyThreshold, time, logger);
@@ -153,6 +154,8 @@ public sealed class ReplicaLoop : INode, IDisposable
     public TimeSpan Stalled => watchdog.Stalled;
 
     public bool IsStuck => Stalled >= options.RequestTimeout;
+
+    public PeerConfirmations Confirmations { get; }
 
     internal Leadership Leadership => status.Leadership;
 
@@ -335,6 +338,7 @@ public sealed class ReplicaLoop : INode, IDisposable
         // tick.
         var batch = inbox.Take(idle, deferReads: reads.HasWaitingReads && replica.IsLeader);
         var rowsBefore = View.RowsIndexed;
+        replica.HoldLeases(View.Replication.Cluster is not null && Confirmations.Own == false);
         ProcessBatch(batch);
         if (ticker.TryDeliver(reads.LastReadId))
             Compaction.OnTick();

@@ -8,7 +8,10 @@ namespace Store.Node.Peers;
 /// </summary>
 enum PeerRpcMethod : byte
 {
-    /// <summary>Renews a lease. The argument is the lease ID, and the result is the TTL.</summary>
+    /// <summary>
+    /// Renews a lease. The argument is the lease ID, and the result is the TTL. With lease 0 and a body, it queries
+    /// whether the member is confirmed to serve for its site.
+    /// </summary>
     RenewLease = 1,
 
     /// <summary>

@@ -20,6 +20,11 @@ public static class LinkMetrics
             () => OneOf(role.In(node.View), "role")
         );
         MetricRegistry.Gauge(
+            "storecluster_replication_awaiting_resume",
+            "Whether the primary serves nothing until it has contact with the other sites or is resumed.",
+            () => role.AwaitsResume(node.View) ? 1 : 0
+        );
+        MetricRegistry.Gauge(
             "storecluster_replication_epoch",
             "Number of promotions in the history of the cluster's data. On a shadow, number of gaps and new timelines.",
             () => node.View.Replication.Record.Epochs.LastOrDefault()?.Number ?? 0

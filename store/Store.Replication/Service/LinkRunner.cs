@@ -3,6 +3,7 @@ using Store.Node.Loop;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.Replication.Sources;
+using Store.Rpc.Pipeline;
 using Store.State.Keyspaces;
 using Store.State.Links;
 
@@ -14,6 +15,7 @@ public sealed class LinkRunner(
     INode node,
     IChangeTarget target,
     SourceFactory sources,
+    MemberRole role,
     Func<CancellationToken, Task<long>> findBackedUpRevision,
     ILogger logger
 )
@@ -53,10 +55,10 @@ public sealed class LinkRunner(
 
     async Task SynchronizeAsync(ReplicationView replication)
     {
+        // A move would fence the tenant at its source, in favor of a cluster that may have been replaced.
+        var receivesTenants = replication.Role == ClusterRole.Primary && role.Confirmation.IsValid;
         var wanted = replication
-            .Links.Values.Where(link =>
-                link.Tenant == 0 ? !RevisionJump.Owns(link) : replication.Role == ClusterRole.Primary
-            )
+            .Links.Values.Where(link => link.Tenant == 0 ? !RevisionJump.Owns(link) : receivesTenants)
             .ToDictionary(link => link.Tenant, link => JobOf(link, replication));
         foreach (
             var (tenant, (_, cancel, done)) in running

@@ -123,6 +123,7 @@ public sealed class LinkService(
                 Readiness = PromotionChecks.ReadinessOf(view, target.Capacity, target.Now.WallMs),
                 Slots = { replication.Record.Slots },
                 Plan = plan,
+                WaitId = role.WaitIdIn(view),
             }
         );
     }

@@ -46,6 +46,13 @@ static partial class ReplicationLog
     static partial void Copying(ILogger logger, string site, string reason, bool keepsData);
 
     [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "waiting for the other sites before serving; restore contact, or run 'store standby resume' if none"
+            + " of them was promoted"
+    )]
+    public static partial void WaitingForSites(ILogger logger, string error);
+
+    [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "serving as the primary without contact with every site; check that no other is a primary"
     )]

@@ -15,6 +15,7 @@ public static class ReplicationMethods
             new Unary<ReplicationStatusRequest>(links.StatusAsync, RootOnly, Unmetered, "replication/status"),
             new Unary<FollowRequest>(links.FollowAsync, RootOnly, Write),
             new Unary<PromoteRequest>(sites.PromoteAsync, RootOnly, Write),
+            new Unary<ResumeRequest>(sites.ResumeAsync, RootOnly, Write),
             new Unary<CancelRequest>(sites.CancelAsync, RootOnly, Write),
             new Unary<RejoinRequest>(sites.RejoinAsync, RootOnly, Write),
             new Unary<EraseHistoryRequest>(sites.EraseHistoryAsync, RootOnly, Write, "replication/erase-history"),

@@ -9,6 +9,7 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Pipeline;
 using Store.Rpc.Wire;
+using Store.State;
 using Store.State.Links;
 using Store.State.Views;
 using static Store.Replication.Service.LinkService;
@@ -28,6 +29,13 @@ public sealed class SiteService(
     /// <summary>The time that a healthy standby gets to pass the erased revision, which saves it a new copy.</summary>
     const long EraseGraceMs = 3_000;
 
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    string WaitAdvice =>
+        sources.Sites is null
+            ? "start its members with --sites, or run 'store standby detach' if the other sites are retired"
+            : MemberRole.ResumeAdvice;
+
     public async ValueTask<RpcResult> PromoteAsync(PromoteRequest request, RpcCall call)
     {
         var switchover = new ReplicationCommand
@@ -40,7 +48,9 @@ public sealed class SiteService(
                 : await links.ProposeAsync(switchover, call);
         var (view, survey) = await SurveyAsync(call);
         if (view.Replication.Role == ClusterRole.Primary)
-            return links.Describe();
+            return role.IsUnconfirmed(view)
+                ? Rejected($"this cluster is the primary, but is waiting for its other sites: {WaitAdvice}")
+                : links.Describe();
         if (view.Replication.Cluster is { IsShadow: true })
             return await new ShadowRequests(links, view, target.Capacity).PromoteAsync(request, sources.Shadow, call);
         if (sources.Sites is null)
@@ -66,6 +76,30 @@ public sealed class SiteService(
         return request.DryRun
             ? links.Describe($"A failover is possible, but {rejection}. {Loss(view)}.")
             : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view, target.NewEpoch()) }, call);
+    }
+
+    public async ValueTask<RpcResult> ResumeAsync(ResumeRequest request, RpcCall call)
+    {
+        var (view, survey) = await SurveyAsync(call, evenIfPrimary: role.IsUnconfirmed(node.View));
+        if (PromotionChecks.CheckResume(view.Replication) is { } obstacle)
+            return Rejected(obstacle);
+        if (!role.IsUnconfirmed(view))
+            return links.Describe();
+        if (sources.Sites is null)
+            return Rejected($"this member knows no other site; {WaitAdvice}");
+        if (role.WaitIdIn(view) is not { Length: > 0 } wait)
+            return StoreError.ClusterWaiting;
+        if (request.DryRun)
+            return links.Describe(
+                $"There is no contact with every site ({survey.Failure?.Message ?? "none has called back"}). If one"
+                    + " was promoted, the writes that this cluster accepts will be lost."
+            );
+        if (request.WaitId != wait)
+            return Rejected($"the request is for another wait; check the other sites again, and then resume {wait}");
+        (await target.ProposeAsync(new() { Restart = target.NewEpoch() }, call.Aborted)).ThrowIfFailed();
+        while (role.AwaitsResume(node.View))
+            await target.DelayAsync(PollInterval, call.Aborted);
+        return role.In(node.View) == ClusterRole.Primary ? links.Describe() : StoreError.ClusterWaiting;
     }
 
     public async ValueTask<RpcResult> CancelAsync(CancelRequest request, RpcCall call)
@@ -158,7 +192,7 @@ public sealed class SiteService(
             return Rejected($"revision {revision} does not exist; the current revision is {current}");
         var deadlineMs = target.Now.MonotonicMs + EraseGraceMs;
         while (node.View.Replication.OldestSlot < revision && target.Now.MonotonicMs < deadlineMs)
-            await target.DelayAsync(TimeSpan.FromMilliseconds(50), call.Aborted);
+            await target.DelayAsync(PollInterval, call.Aborted);
         var trim = new TrimHistory
         {
             Revision = revision,

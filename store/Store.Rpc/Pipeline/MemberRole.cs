@@ -9,14 +9,26 @@ namespace Store.Rpc.Pipeline;
 /// <summary>
 /// The role in which a member acts. The status, the metrics, <c>/primary</c> and the errors of requests all use it.
 /// </summary>
-/// <param name="started">Completes when the member has contacted the other sites, or has given up.</param>
 /// <param name="urls">The client URLs of the sites by name, or <c>null</c> if the member has no sites.</param>
 /// <param name="isShadow">Whether the member's flags make it a shadow.</param>
-public sealed class MemberRole(Task started, ILookup<string, string>? urls, bool isShadow = false)
+public sealed class MemberRole(Confirmation confirmation, ILookup<string, string>? urls, bool isShadow = false)
 {
-    public static readonly MemberRole WithoutSites = new(Task.CompletedTask, urls: null);
+    public const string ResumeAdvice =
+        "it has restarted or lost its quorum; restore contact, or run 'store standby resume' if no other site was"
+        + " promoted";
 
-    public Task Started => started;
+    public static readonly MemberRole WithoutSites = CreateConfirmed();
+
+    public Confirmation Confirmation => confirmation;
+
+    /// <summary>Returns whether only contact with the other sites or a command lets the member serve.</summary>
+    public bool AwaitsResume(StateView view) => confirmation.IsWaiting && urls is not null && IsUnconfirmed(view);
+
+    /// <summary>
+    /// Returns the ID of the current wait, or an empty string. Every start and every interruption changes it.
+    /// </summary>
+    public string WaitIdIn(StateView view) =>
+        AwaitsResume(view) && view.Replication.Cluster is { } link ? $"wait-{link.Link.Instance:x16}" : "";
 
     public ClusterRole In(StateView view) => IsUnconfirmed(view) ? ClusterRole.Waiting : view.Replication.Role;
 
@@ -37,8 +49,15 @@ public sealed class MemberRole(Task started, ILookup<string, string>? urls, bool
             : [];
 
     /// <summary>Returns whether the member will serve as the primary unless another site has been promoted.</summary>
-    bool IsUnconfirmed(StateView view) =>
-        !started.IsCompletedSuccessfully
+    public bool IsUnconfirmed(StateView view) =>
+        !confirmation.IsValid
         && view.Replication.Role == ClusterRole.Primary
         && (urls is not null || isShadow || view.Replication.Cluster is not null);
+
+    static MemberRole CreateConfirmed()
+    {
+        var confirmed = new Confirmation(nowMs: () => 0);
+        confirmed.Grant();
+        return new(confirmed, urls: null);
+    }
 }

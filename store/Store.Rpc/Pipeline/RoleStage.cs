@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
 using Store.Protocol.V3electionpb;
 using Store.Rpc.Calls;
@@ -21,7 +22,7 @@ namespace Store.Rpc.Pipeline;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and streams may hold its token.")]
 sealed class RoleStage : RpcStage
 {
-    /// <summary>Longer than the default wait at startup. It ends the requests of a member without a leader.</summary>
+    /// <summary>Longer than sites take to make contact. It ends the requests of a member without a leader.</summary>
     static readonly TimeSpan MaxStartupWait = TimeSpan.FromSeconds(15);
 
     static readonly FrozenSet<string> KeyServices =
@@ -81,19 +82,26 @@ sealed class RoleStage : RpcStage
             call.Stream!.EndWhen(StoreError.TenantUnavailable, new CancellationToken(canceled: true));
     }
 
-    /// <summary>A standby may have discarded its data while a serializable read was waiting.</summary>
+    /// <summary>
+    /// A standby may have discarded its data while a serializable read was waiting. A primary may have been paused
+    /// during a request, and must not acknowledge it without knowing that it still is the primary.
+    /// </summary>
     public override RpcResult OnResponse(RpcCall call, RpcResult response)
     {
-        if (!node.View.Replication.IsCopying || !ServesKeys(call))
+        var view = node.View;
+        var isInterrupted = role.IsUnconfirmed(view) && !IsLocalRead(call);
+        if (!(view.Replication.IsCopying || isInterrupted) || !ServesKeys(call))
             return response;
         response.Release();
-        return StoreError.StandbyCopying;
+        return isInterrupted ? StoreError.Timeout : StoreError.StandbyCopying;
     }
 
     public override void OnEnd(RpcCall call)
     {
         if (IsServedByAnotherCluster(call.Stream?.EndReason ?? call.Error))
             NamePrimary(call);
+        if ((call.Stream?.EndReason ?? call.Error) == StoreError.ClusterWaiting && role.AwaitsResume(node.View))
+            call.Status = new(call.Status.StatusCode, $"{call.Status.Detail} ({MemberRole.ResumeAdvice})");
         if (
             call.Status.StatusCode == Grpc.Core.StatusCode.Unavailable
             && ((!ClusterKeyspace.ServesWrites && ServesKeys(call)) || HasMoved(call))
@@ -109,25 +117,40 @@ sealed class RoleStage : RpcStage
         // The state machine checks the other writes, but it cannot know that this member is still starting. They wait
         // in every role, because a member that is promoted while it starts would doubt its own promotion.
         if (!ServesKeys(call))
-            return !role.Started.IsCompletedSuccessfully && WritesData(call)
+            return !role.Confirmation.IsValid && WritesData(call) && !MayEndWait(call)
                 ? StoreError.ClusterWaiting
                 : StoreError.None;
-        var isLocalRead =
-            call.Request is RangeRequest { Serializable: true }
-            || call.Method.IsServedByLearners(call.Request)
-            || call.Method.Descriptor.Service == Watch.Descriptor;
-        return isLocalRead ? keyspace.LocalReads : keyspace.Writes;
+        return IsLocalRead(call) ? keyspace.LocalReads : keyspace.Writes;
     }
+
+    /// <summary>A switchover that has already fenced this cluster can complete or be canceled.</summary>
+    bool MayEndWait(RpcCall call) =>
+        role.Confirmation.IsWaiting
+        && call.Request switch
+        {
+            ResumeRequest or PromoteRequest { Tenant: "" } or UnfenceRequest { Tenant: 0 } => true,
+            FenceRequest { Identity.Tenant: 0 } => node.View.Replication.Role == ClusterRole.Fenced,
+            _ => false,
+        };
+
+    static bool IsLocalRead(RpcCall call) =>
+        call.Request is RangeRequest { Serializable: true }
+        || call.Method.IsServedByLearners(call.Request)
+        || call.Method.Descriptor.Service == Watch.Descriptor;
 
     /// <summary>
     /// etcd's clients do not retry writes, so a rejection during each restart would reach applications.
     /// </summary>
     async ValueTask<RpcResult> CheckAfterStartupAsync(RpcCall call)
     {
-        await role
-            .Started.WaitAsync(MaxStartupWait, call.Aborted)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Check(call);
+        var outcome = role.Confirmation.Outcome;
+        if (!role.Confirmation.IsValid)
+            await outcome
+                .WaitAsync(MaxStartupWait, call.Aborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Check(call) is var error && error == StoreError.ClusterWaiting && !node.HasLeader
+            ? StoreError.NoLeader
+            : error;
     }
 
     /// <summary>A tenant's own endpoint does not reveal the addresses of the sites.</summary>
@@ -145,7 +168,7 @@ sealed class RoleStage : RpcStage
     static bool WritesData(RpcCall call) =>
         call.Method.Has(MethodTraits.Writes)
         && call.Method.Access != AccessRule.Public
-        && call.Request is not Protocol.Replication.CancelRequest { Tenant: "", Remove: true }
+        && call.Request is not CancelRequest { Tenant: "", Remove: true }
         && !SiteServices.Contains(call.Method.Descriptor.Service.FullName);
 
     static bool ServesKeys(RpcCall call) => KeyServices.Contains(call.Method.Descriptor.Service.FullName);

@@ -65,6 +65,20 @@ public static class PromotionChecks
             : Problems.Of(ProblemReason.SourceNotReady, $"site {primary.Site} is fenced for another switchover");
     }
 
+    /// <summary>Returns why a cluster cannot continue its epoch as the primary, or <c>null</c> if it can.</summary>
+    public static string? CheckResume(ReplicationView own) =>
+        own switch
+        {
+            { Role: ClusterRole.Primary } => null,
+            { Cluster.IsShadow: true } => "this cluster is a shadow, which waits for no other site",
+            { Role: ClusterRole.Waiting } =>
+                "this cluster is empty or has lost data, so it cannot continue its history; see 'store standby status',"
+                    + " and use 'store standby promote --force' to serve its data with new revisions",
+            { OwnsEpoch: true } =>
+                "this cluster is fenced for a switchover; if the other site is lost, use 'store standby promote --force'",
+            _ => $"this cluster is not the primary; the last known primary is site {own.Latest?.Site}",
+        };
+
     /// <summary>Returns why a shadow cannot replace etcd, or <c>null</c> if it can.</summary>
     public static Problem? CheckShadowSwitchover(StateView view, Capacity capacity) =>
         Obstacles(view, capacity).FirstOrDefault()

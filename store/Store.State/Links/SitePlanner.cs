@@ -19,7 +19,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         if (survey.Duplicate is { } duplicate)
             return duplicate;
         if (Own.OwnsEpoch)
-            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed());
+            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed(ProblemReason.SourceUnreachable));
         if (survey.PrimaryFor(Own) is { } primary)
             return LinkLevels.CheckSource(view, primary) is { } incompatible
                 ? incompatible
@@ -31,7 +31,7 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         if (!CanEndWait(isFirstSite))
             return NotReady($"no site is the primary; {Advice()}");
         // A test restore that was started with a site's flags must not take over when that site restarts.
-        return CheckListed() is { } unlisted ? unlisted : LinkAction.EndWait;
+        return CheckListed(ProblemReason.SourceNotReady) is { } unlisted ? unlisted : LinkAction.EndWait;
     }
 
     LinkPlan PlanStandby(SourceInfo primary, uint? checksum)
@@ -78,10 +78,11 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
             _ => !survey.States.Any(site => site is { Role: ClusterRole.Waiting, Epochs.Count: > 0 }),
         };
 
-    Problem? CheckListed() =>
+    Problem? CheckListed(ProblemReason reason) =>
         survey.IsListed
             ? null
-            : NotReady(
+            : Problems.Of(
+                reason,
                 "no other site has reached this cluster; check its URLs in their --sites, and the firewall. Start a"
                     + " test restore without --sites"
             );

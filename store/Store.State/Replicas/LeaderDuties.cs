@@ -25,6 +25,7 @@ sealed class LeaderDuties
     readonly SliceProposer slices;
     readonly IncarnationProposer metadata;
     long nextCheckTick;
+    bool holdsLeases;
 
     public LeaderDuties(
         ReplicaOptions options,
@@ -85,6 +86,20 @@ sealed class LeaderDuties
             proposer.TryPropose(new Command { LeaseCheckpoint = new LeaseCheckpointRequest() });
     }
 
+    /// <summary>
+    /// Keeps leases from expiring while clients cannot renew them. Afterward, they restart as under a new leader.
+    /// </summary>
+    public void HoldLeases(bool isHeld)
+    {
+        if (holdsLeases == isHeld)
+            return;
+        holdsLeases = isHeld;
+        leases.Reset();
+        expiry.Reset();
+        if (leader.IsSelf)
+            leases.BeginLeadership();
+    }
+
     public void Tick()
     {
         if (!IsOnDuty)
@@ -111,8 +126,11 @@ sealed class LeaderDuties
             expiry.Pause();
             return;
         }
-        expiry.Start();
-        leases.ProposeCheckpoints();
+        if (!holdsLeases)
+        {
+            expiry.Start();
+            leases.ProposeCheckpoints();
+        }
         metadata.ProposeChanges(state.View.Cluster, revisionTimes.Reading.WallMs);
         revisionTimes.ProposeIfDue();
     }

@@ -258,6 +258,9 @@ public sealed class Replica
     /// <summary>Returns the remaining TTL of a lease. Only the leader can serve this request.</summary>
     public LeaseRemaining TimeToLive(LeaseId id) => duties.TimeToLive(id);
 
+    /// <inheritdoc cref="LeaderDuties.HoldLeases"/>
+    public void HoldLeases(bool isHeld) => duties.HoldLeases(isHeld);
+
     public void Tick()
     {
         clock.Advance();

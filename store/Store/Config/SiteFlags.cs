@@ -27,8 +27,10 @@ static class SiteFlags
         ),
         Duration(
             "site-startup-timeout",
-            "10s",
-            "How long a restarted primary waits for the other sites before it serves. (StoreCluster only)"
+            "",
+            "Let a primary that has restarted or lost its quorum serve after this time without contact with the other"
+                + " sites, even though one may have been promoted. By default, it waits for contact or for 'store"
+                + " standby resume'. (StoreCluster only)"
         ),
         Size(
                 "standby-retention-bytes",
@@ -71,7 +73,8 @@ static class SiteFlags
         {
             throw new ConfigurationException($"--{Credentials}: {e.Message}");
         }
-        return new SiteOptions(name, urls, flags["site-startup-timeout"].Duration);
+        var timeout = flags["site-startup-timeout"];
+        return new SiteOptions(name, urls, timeout.IsSet ? timeout.Duration : null);
     }
 
     static (string Site, string Url) ReadPair(string pair)

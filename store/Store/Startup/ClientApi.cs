@@ -120,7 +120,8 @@ static class ClientApi
 
         var limits = new GatewayLimits(options.MaxMessageBytes, ElementCount.MaxCount(options.MaxTxnOperations), flow);
         var gateway = options.Http.Gateway ? WithWebSockets(new(table, grpc, limits), host.Services) : null;
-        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node, role);
+        var health = new HealthChecks(node, options.RequestTimeout, logger) { Role = role };
+        var routes = Routes(gateway, health, running, node, role);
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
         return new(table, grpc, routes, new(options.Http, guard, access), audit);
     }
@@ -217,13 +218,12 @@ static class ClientApi
             options.Sites,
             options.Shadow
         );
-        var role = new MemberRole(
-            new SiteStartup(node, target, sources, logger).RunAsync(stopping),
-            options.Sites?.Urls,
-            isShadow: options.Shadow is not null
-        );
+        var confirmation = new Confirmation(() => node.Clock.MonotonicMs);
+        var role = new MemberRole(confirmation, options.Sites?.Urls, isShadow: options.Shadow is not null);
+        var startup = new SiteStartup(node, node.Confirmations, target, sources, confirmation, logger);
+        _ = startup.RunAsync(options.ElectionTimeout, stopping);
         LinkMetrics.Observe(node, role, target);
-        _ = new LinkRunner(node, target, sources, agents.FindBackedUpRevisionAsync, logger).RunAsync(stopping);
+        _ = new LinkRunner(node, target, sources, role, agents.FindBackedUpRevisionAsync, logger).RunAsync(stopping);
         var links = new LinkService(identity, node, target, sources, role);
         var sites = new SiteService(links, node, target, sources, role, flow);
         RpcMethod[] methods =

@@ -1,4 +1,5 @@
 using Store.Protocol.Replication;
+using Xunit;
 using static Chaos.Tests.SiteRound;
 using static Store.Protocol.Replication.ReplicationService;
 
@@ -23,6 +24,8 @@ sealed record SiteProcedure(string Name, SiteLoss Loss, Func<SiteRound, Task> Ru
         new("move", SiteLoss.None, MoveAsync, KillsMembers: false),
         new("failover across a partition", SiteLoss.Listed, FailOverAsync, KillsMembers: false),
         new("failover after a crash", SiteLoss.Listed, round => ReplacePrimaryAsync(round, round.Primary.Kill)),
+        new("return across a partition", SiteLoss.Listed, ReturnWithoutContactAsync),
+        new("resumed primary", SiteLoss.None, ResumeAsync),
         new("emptied primary", SiteLoss.Any, round => ReplacePrimaryAsync(round, round.Primary.Erase)),
         new("emptied standby", SiteLoss.None, EmptyStandbyAsync),
         new("recovered primary", SiteLoss.Any, round => RepairAsync(round, round.Primary, SiteRepairs.RecoverAsync)),
@@ -52,6 +55,39 @@ sealed record SiteProcedure(string Name, SiteLoss Loss, Func<SiteRound, Task> Ru
         lose();
         await PromoteAsync(round.Standby, force: true);
         await round.Primary.StartAsync();
+    }
+
+    /// <summary>A disturbance may heal the link, after which the former primary steps down instead of waiting.</summary>
+    static async Task ReturnWithoutContactAsync(SiteRound round)
+    {
+        round.Primary.Kill();
+        await PromoteAsync(round.Standby, force: true);
+        round.Sites.Partition();
+        await round.Primary.StartAsync();
+        var returned = await round.Primary.UntilAsync(status =>
+            status.Role != ClusterRole.Waiting || status.WaitId.Length > 0
+        );
+        await round.Random.DelayAsync(0, 3);
+        var later = await round.Primary.StatusAsync();
+        Assert.NotEqual(ClusterRole.Primary, later.Role);
+        if (later.Role != ClusterRole.Standby)
+            Assert.Equal(returned.Header.Revision, later.Header.Revision);
+        round.Sites.Heal();
+    }
+
+    static async Task ResumeAsync(SiteRound round)
+    {
+        round.Standby.Kill();
+        round.Primary.Kill();
+        await round.Primary.StartAsync();
+        await RepeatAsync(async () =>
+            await round.Primary.Links.ResumeAsync(
+                new() { WaitId = (await round.Primary.StatusAsync()).WaitId },
+                Options
+            )
+        );
+        await round.Random.DelayAsync(0, 2);
+        await round.Standby.StartAsync();
     }
 
     static Task EmptyStandbyAsync(SiteRound round)

@@ -75,6 +75,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.replication.ReplicationService/Status", new Links.ReplicationStatusRequest(), false),
         ("storecluster.replication.ReplicationService/Follow", new Links.FollowRequest(), false),
         ("storecluster.replication.ReplicationService/Promote", new Links.PromoteRequest(), false),
+        ("storecluster.replication.ReplicationService/Resume", new Links.ResumeRequest(), false),
         ("storecluster.replication.ReplicationService/Cancel", new Links.CancelRequest(), false),
         ("storecluster.replication.ReplicationService/Rejoin", new Links.RejoinRequest(), false),
         ("storecluster.replication.ReplicationService/LostWrites", new Links.LostWritesRequest(), false),

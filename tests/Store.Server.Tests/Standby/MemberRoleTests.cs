@@ -11,7 +11,7 @@ public sealed class MemberRoleTests
     {
         var view = new Machine().View;
         string[] sites = ["a", "b"];
-        var starting = new MemberRole(new TaskCompletionSource().Task, sites.ToLookup(site => site));
+        var starting = new MemberRole(new Confirmation(nowMs: () => 0), sites.ToLookup(site => site));
 
         Assert.Equal(ClusterRole.Waiting, starting.In(view));
         Assert.False(starting.KeyspaceIn(view).ServesWrites);

@@ -12,7 +12,7 @@ public sealed class SiteDuplicateTests
     [Fact]
     public async Task A_copy_of_the_disks_of_a_running_primary_accepts_no_write()
     {
-        await using var sites = await SiteGroup.StartAsync([1, 1, 1], "--site-startup-timeout=2m");
+        await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
         var (a, b) = sites;
         var copy = await PrepareDuplicateAsync(sites, of: a);
         await a.StartAsync();

@@ -166,7 +166,7 @@ public sealed class SiteRepairTests
                 await b.UntilFollowingAsync(await a.Root.PutAsync("key"));
         });
 
-        await a.StartAsync("--site-startup-timeout=2m");
+        await a.StartAsync();
 
         await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback);
         Assert.Equal(ClusterRole.Waiting, (await a.UntilProblemAsync(ProblemReason.SourceNotReady)).Role);
@@ -181,7 +181,7 @@ public sealed class SiteRepairTests
         await RevertAsync(a, () => AddUserAsync(a, b, "hired"));
         b.Proxies[0].Partition();
 
-        await a.StartAsync("--site-startup-timeout=2m");
+        await a.StartAsync();
 
         await a.UntilAsync(status => status.Epochs[^1].Cause == EpochCause.Rollback);
         Assert.Contains("hired", (await b.Root.Auth.UserListAsync(new(), Options)).Users);
@@ -211,7 +211,7 @@ public sealed class SiteRepairTests
     [Fact]
     public async Task The_hashes_find_a_difference_that_neither_the_epochs_nor_the_last_revision_show()
     {
-        await using var sites = await SiteGroup.StartAsync("--site-startup-timeout=2m");
+        await using var sites = await SiteGroup.StartAsync();
         var (a, b) = sites;
         await RevertAsync(a, () => WriteAsync("original"));
         await RevertAsync(b, async () =>

@@ -106,7 +106,7 @@ public sealed class StandbyTests
         await b.Root.PutAsync("new");
         // The first write arrives long before the sites have contact.
         a.Proxies[0].Delay = b.Proxies[0].Delay = TimeSpan.FromMilliseconds(300);
-        await a.StartAsync("--site-startup-timeout=2m");
+        await a.StartAsync();
         await RejectedAsync(StatusCode.Unavailable, () => a.Root.PutAsync("late"));
         var fenced = await a.UntilRoleAsync(ClusterRole.Fenced);
         a.Proxies[0].Delay = b.Proxies[0].Delay = TimeSpan.Zero;
@@ -118,7 +118,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public async Task A_restarted_primary_serves_and_alerts_when_its_standby_does_not_respond()
+    public async Task With_a_startup_timeout_a_restarted_primary_serves_and_alerts_without_its_standby()
     {
         await using var sites = await SiteGroup.StartAsync();
         var (a, b) = sites;

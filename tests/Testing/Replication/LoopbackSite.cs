@@ -77,6 +77,9 @@ public sealed class LoopbackSite : IAsyncDisposable
 
     public Task<ReplicationStatus> UntilRoleAsync(ClusterRole role) => UntilAsync(status => status.Role == role);
 
+    /// <summary>Waits until only contact or <c>store standby resume</c> lets the site serve.</summary>
+    public async Task<string> UntilWaitingAsync() => (await UntilAsync(status => status.WaitId.Length > 0)).WaitId;
+
     public Task<ReplicationStatus> UntilProblemAsync(ProblemReason reason) =>
         UntilAsync(status => status.Cluster.Progress.Problem?.Reason == reason);
 
@@ -111,11 +114,11 @@ public sealed class LoopbackSite : IAsyncDisposable
             ? result.Error
             : throw new InvalidOperationException($"{arguments}: {result}");
 
-    /// <summary>Returns the body of <c>GET /primary</c>, preceded by its status code.</summary>
-    public async Task<string> ProbeAsync()
+    /// <summary>Returns the body of a GET request, preceded by its status code.</summary>
+    public async Task<string> ProbeAsync(string path = "/primary")
     {
         using var http = new HttpClient(Member.NewHandler());
-        using var response = await http.GetAsync(new Uri($"{Member.ClientUrl}/primary"));
+        using var response = await http.GetAsync(new Uri(Member.ClientUrl + path));
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
 
