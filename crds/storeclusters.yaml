@@ -1912,6 +1912,14 @@ spec:
                       required:
                         - epoch
                       description: Promotes this standby to primary, once. Removing the field cancels a switchover that has not completed, and has no effect afterward.
+                    resume:
+                      type: string
+                      description: Lets a restarted primary serve without contact with every site, if you know that none was promoted. Set it to status.replication.waitId, such as wait-00c0ffee00c0ffee. It has no effect on any later wait.
+                      pattern: "^wait-[0-9a-f]{16}$"
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^wait-[0-9a-f]{16}$')"
+                          message: must have a valid format, such as wait-00c0ffee00c0ffee
+                      maxLength: 21
                     rejoin:
                       type: object
                       properties:
@@ -1937,6 +1945,8 @@ spec:
                       message: site must be the name of one of the sites
                     - rule: "has(self.sites) || !(has(self.promotion) || has(self.rejoin))"
                       message: promotion and rejoin require sites
+                    - rule: "has(self.sites) || !has(self.resume)"
+                      message: resume requires sites
                   description: Makes the cluster a standby of a cluster at another site, and controls switchover, failover and failback (replica in CloudNativePG).
                 shadow:
                   type: object
@@ -5734,6 +5744,9 @@ spec:
                     detachable:
                       type: boolean
                       description: Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.
+                    waitId:
+                      type: string
+                      description: Present while a restarted primary waits for contact. It is the value for spec.replication.resume.
                     primarySite:
                       type: string
                       description: The site that was last promoted.

@@ -13,6 +13,7 @@ namespace Operator.Api;
     "site must be the name of one of the sites"
 )]
 [Cel("has(self.sites) || !(has(self.promotion) || has(self.rejoin))", "promotion and rejoin require sites")]
+[Cel("has(self.sites) || !has(self.resume)", "resume requires sites")]
 public sealed record ReplicationSpec
 {
     [Doc("The name of this cluster in sites, such as east.")]
@@ -46,6 +47,13 @@ public sealed record ReplicationSpec
             + " has no effect afterward."
     )]
     public PromotionSpec? Promotion { get; init; }
+
+    [Doc(
+        "Lets a restarted primary serve without contact with every site, if you know that none was promoted. Set it to"
+            + " status.replication.waitId, such as wait-00c0ffee00c0ffee. It has no effect on any later wait."
+    )]
+    [Pattern("^wait-[0-9a-f]{16}$", "wait-00c0ffee00c0ffee", MaxLength = 21)]
+    public string? Resume { get; init; }
 
     [Doc("Replaces all data of a cluster that has diverged with a copy of the primary. List the lost writes first.")]
     public RejoinSpec? Rejoin { get; init; }

@@ -36,6 +36,9 @@ public sealed record StandbyStatus
     [Doc("Whether the cluster is a primary to which no other site responds. Only then can its sites be removed.")]
     public bool? Detachable { get; init; }
 
+    [Doc("Present while a restarted primary waits for contact. It is the value for spec.replication.resume.")]
+    public string? WaitId { get; init; }
+
     [Doc("The site that was last promoted.")]
     public string? PrimarySite { get; init; }
 

@@ -111,6 +111,12 @@ static class CommandGroups
                     LifecycleCommands.ResumeAsync,
                     [Name, .. WaitFlags]
                 ),
+                Define(
+                    "resume-primary",
+                    "Let a restarted primary serve without contact with its other sites",
+                    LifecycleCommands.ResumePrimaryAsync,
+                    [Name, .. WaitFlags, Yes]
+                ),
             ]
         );
 

@@ -97,6 +97,7 @@ public static class RuleList
         new("RestartStuckPod", RestartRules.RestartStuckPod),
         // Replication precedes Authentication, which halts while the root password is rejected.
         new("Sites", LinkRules.Sites),
+        new("ResumePrimary", SiteWaitRules.Resume),
         new("Rejoin", LinkRules.Rejoin),
         new("Promotion", PromotionRules.Reconcile),
         // Authentication precedes Quorum, because the operator may need a login to read the member list.

@@ -469,6 +469,17 @@ groups:
           summary: The comparison of {{ $labels.job }} with its source is overdue.
           description: A difference in the data of this standby or shadow, and in its backups, would go unnoticed.
           runbook_url: operator/docs/runbooks.md#storereplicationnotverified
+      - alert: StorePrimaryWaiting
+        expr: max by (job) (storecluster_replication_awaiting_resume{job=~"etcd/.*"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The primary {{ $labels.job }} is not serving, because it has no contact with another site.
+          description: >-
+            Another site may have been promoted while this one was down. Restore the contact, or resume the primary if
+            none was promoted.
+          runbook_url: operator/docs/runbooks.md#storeprimarywaiting
       - alert: StoreSwitchoverStuck
         expr: max by (job, tenant) (storecluster_replication_switching_over{job=~"etcd/.*"}) == 1
         for: 2m

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Operator.Api;
 using Operator.Cli.Platform;
 using Operator.Core.Model;
 
@@ -69,6 +70,31 @@ static class LifecycleCommands
         await run.Kubectl.SetSpecAsync(cluster, "suspend", null);
         await OperationProgress.FollowAsync(run, cluster, "resuming", now =>
             OperationProgress.Evaluate(now, "Ready.", !now.Spec.Suspend)
+        );
+    }
+
+    public static async Task ResumePrimaryAsync(Invocation run)
+    {
+        var cluster = await run.GetActiveClusterAsync();
+        var name = $"StoreCluster {cluster.Namespace()}/{cluster.Name()}";
+        if (cluster.Status?.Replication?.WaitId is not { } wait)
+            throw new PluginException($"{name} is not a primary that waits for its other sites. Nothing was changed");
+        await run.ConfirmAsync(
+            $"{name} will serve as the primary without contact with its other sites.",
+            "If one of them was promoted, the writes that this cluster accepts will be lost."
+        );
+        await run.Kubectl.SetSpecAsync(cluster, "replication", new JsonObject { ["resume"] = wait });
+        await OperationProgress.FollowAsync(run, cluster, "resuming", now =>
+            now.Status?.Replication switch
+            {
+                { Role: StandbyStatus.Standby or StandbyStatus.Fenced } => throw new PluginException(
+                    $"{name} was not resumed, because another site has taken over"
+                ),
+                { WaitId: { } next } when next != wait => throw new PluginException(
+                    $"a member of {name} has restarted in the meantime; check the other sites, and repeat the command"
+                ),
+                var status => OperationProgress.Evaluate(now, "Resumed.", status?.Role == StandbyStatus.Primary),
+            }
         );
     }
 }

@@ -33,6 +33,7 @@ sealed class ReplicationExecutor(ReplicationObserver observer)
                     promote.AllowsFailover,
                     view.Spec.Replication?.Promotion?.Ignore
                 ),
+                ResumePrimary resume => client.ResumeAsync(resume.WaitId),
                 CancelSwitchover => client.CancelAsync(WholeCluster, remove: false),
                 RejoinSource rejoin => client.RejoinAsync(rejoin.Request),
             }

@@ -54,6 +54,11 @@ sealed class ReplicationClient(MemberSession member)
             )
         );
 
+    public Task<ReconcileError?> ResumeAsync(string waitId) =>
+        member.ChangeAsync(async () =>
+            await member.Replication.ResumeAsync(new() { WaitId = waitId }, member.Options(ProbeTimeout))
+        );
+
     public Task<ReconcileError?> CancelAsync(string tenant, bool remove, bool force = false)
     {
         var request = new CancelRequest
@@ -89,6 +94,7 @@ sealed class ReplicationClient(MemberSession member)
             Tenants = [.. status.Tenants.Select(Read)],
             Epoch = checked((long)(status.Latest?.Number ?? 0)),
             PrimarySite = status.Latest is { } latest ? BoundedText.Truncate(latest.Site) : null,
+            WaitId = status.WaitId.Length > 0 ? BoundedText.Truncate(status.WaitId) : null,
             Obstacle = Read(status.Readiness?.Obstacles.FirstOrDefault()),
             DivergedAfter = status.DivergedAfter > 0 ? status.DivergedAfter : null,
         };

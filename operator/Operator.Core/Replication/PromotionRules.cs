@@ -83,9 +83,12 @@ static class PromotionRules
         return null;
     }
 
+    /// <summary>A primary that waits for its sites is resumed, which starts no epoch.</summary>
+    static bool IsPrimary(ReplicationState state) => state is { Role: StoreRole.Primary } or { WaitId: not null };
+
     static string PhaseOf(PromotionSpec request, ReplicationState state, bool wasStarted)
     {
-        var isPrimary = state.Role == StoreRole.Primary;
+        var isPrimary = IsPrimary(state);
         if (request.Epoch == state.Epoch + 1 && !isPrimary)
             return PromotionStatus.Started;
         if (request.Epoch <= state.Epoch && (wasStarted || isPrimary))
@@ -128,6 +131,6 @@ static class PromotionRules
             ReplicationReasons.PromotionRejected,
             $"the promotion to epoch {request.Epoch} was rejected, because the cluster was not a standby in epoch"
                 + $" {request.Epoch - 1}; remove spec.replication.promotion"
-                + (state.Role == StoreRole.Primary ? "" : $", and then request epoch {state.Epoch + 1} to promote it")
+                + (IsPrimary(state) ? "" : $", and then request epoch {state.Epoch + 1} to promote it")
         );
 }

@@ -12,9 +12,16 @@ sealed class ReplicationFeature : Feature
     const string SitesFlag = "--sites=";
     static readonly string[] TlsEntries = ["ca.crt", "tls.crt", "tls.key"];
 
-    public static bool HasSites(V1PodSpec? pod) =>
-        pod?.Containers?.SelectMany(container => container.Args ?? [])
-            .Any(flag => flag.StartsWith(SitesFlag, StringComparison.Ordinal)) == true;
+    public static bool HasSites(V1PodSpec? pod) => SitesOf(pod) is not null;
+
+    /// <summary>Returns whether the spec replaces a URL or a Secret with which a pod contacts the other sites.</summary>
+    public static bool MayRestoreContact(V1PodSpec? pod, ReplicationSpec spec)
+    {
+        var mounted = pod?.Volumes?.FirstOrDefault(volume => volume.Name == Volume)?.Projected?.Sources ?? [];
+        string?[] secrets = [spec.CredentialsSecret.Name, spec.TlsSecret?.Name];
+        return SitesOf(pod)?.Except(PairsOf(spec)).Any() != false
+            || !mounted.Select(source => source.Secret?.Name).SequenceEqual(secrets.OfType<string>());
+    }
 
     /// <summary>
     /// Keeps the spec with the sites in effect until the cluster has been observed as detachable after the edit.
@@ -59,10 +66,8 @@ sealed class ReplicationFeature : Feature
         pod.Store.Args.Add($"--replication-credentials-dir={CredentialsDirectory}");
         if (spec.Site is { } name)
             pod.Store.Args.Add($"--site={name}");
-        if (spec.Sites is null)
-            return;
-        var pairs = spec.Sites.SelectMany(site => site.Endpoints, (site, url) => $"{site.Name}={url}");
-        pod.Store.Args.Add(SitesFlag + string.Join(',', pairs));
+        if (spec.Sites is not null)
+            pod.Store.Args.Add(SitesFlag + string.Join(',', PairsOf(spec)));
     }
 
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
@@ -76,4 +81,13 @@ sealed class ReplicationFeature : Feature
                 }
                 : null,
         };
+
+    static IEnumerable<string> PairsOf(ReplicationSpec spec) =>
+        (spec.Sites ?? []).SelectMany(site => site.Endpoints, (site, url) => $"{site.Name}={url}");
+
+    static string[]? SitesOf(V1PodSpec? pod) =>
+        pod
+            ?.Containers?.SelectMany(container => container.Args ?? [])
+            .FirstOrDefault(flag => flag.StartsWith(SitesFlag, StringComparison.Ordinal))
+            ?[SitesFlag.Length..].Split(',');
 }

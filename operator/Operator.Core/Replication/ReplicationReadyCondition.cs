@@ -26,6 +26,13 @@ static class ReplicationReadyCondition
             return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(state));
         if (state.Role == StoreRole.Fenced)
             return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(state));
+        // A primary that can reach its sites also waits for a moment, but has no problem.
+        if (state is { WaitId: { } wait, Link.Problem: not null })
+            return ConditionValue.False(
+                ReplicationReasons.ResumeRequired,
+                $"the primary has restarted, and serves nothing until it has contact with every site"
+                    + $"{ProblemSuffix(state)}. If none of them was promoted, set spec.replication.resume to {wait}"
+            );
         if (state.Role == StoreRole.Waiting)
             return ConditionValue.False(
                 ReplicationReasons.WaitingForSites,

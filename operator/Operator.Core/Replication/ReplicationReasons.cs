@@ -27,6 +27,8 @@ public static class ReplicationReasons
         Fenced = Reason.Named(),
         PromotionRejected = Reason.Named(),
         ReplicationBlocked = Reason.Named(),
+        RestartWouldWait = Reason.Named(),
+        ResumeRequired = Reason.Named(),
         SourceRejected = Reason.Named(),
         SitesRequired = Reason.Named(),
         SourceUnreachable = Reason.Named(),

@@ -22,6 +22,9 @@ public sealed record ReplicationState(StoreRole Role)
     /// <summary>The site that was last promoted, or <c>null</c> if the cluster knows of none.</summary>
     public string? PrimarySite { get; init; }
 
+    /// <summary>Identifies the wait of a primary that has no contact with every site, or is <c>null</c>.</summary>
+    public string? WaitId { get; init; }
+
     /// <summary>The first reason why a failover to this cluster would not work.</summary>
     public LinkProblem? Obstacle { get; init; }
 

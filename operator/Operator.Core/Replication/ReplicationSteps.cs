@@ -11,6 +11,8 @@ public sealed record RemoveLink() : ReplicationChange("detaching the cluster fro
 /// <param name="AllowsFailover">Whether the store may promote the cluster without fencing the primary.</param>
 public sealed record PromoteStandby(bool AllowsFailover) : ReplicationChange("promoting the cluster");
 
+public sealed record ResumePrimary(string WaitId) : ReplicationChange("resuming without contact with every site");
+
 public sealed record CancelSwitchover() : ReplicationChange("canceling the switchover");
 
 public sealed record RejoinSource(RejoinSpec Request)

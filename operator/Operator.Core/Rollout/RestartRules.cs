@@ -130,6 +130,8 @@ static class RestartRules
                 Reason.QuorumAtRisk,
                 $"cannot restart {next.Name}, because the other voters would not form a quorum"
             );
+        if (SiteWaitRules.CheckRestart(diagnosis, next) is { } wouldWait)
+            return wouldWait;
         if (
             next.Name == diagnosis.Leader?.Name
             && diagnosis.Voters.Count() > 1

@@ -29,6 +29,8 @@ public sealed class KubernetesStandbyGuideTests
             await RestorePrimaryAsync(shell, tenant);
             await FailOverAsync(shell);
             Assert.Equal("first", await tenant.GetAsync());
+            await ResumeAsync(shell);
+            Assert.Equal("first", await tenant.GetAsync());
             await RebuildStandbyAsync(shell);
         }
         finally
@@ -176,6 +178,14 @@ public sealed class KubernetesStandbyGuideTests
         await shell.RunAsync("kubectl storecluster suspend orders");
         await shell.RunAsync(Standby.Find("clusterRef"), (West, East));
         await shell.RunAsync(Standby.Find("1,\"mode\":\"Failover"), (West, East), (":1,", $":{epoch},"));
+        await UntilRoleAsync(East, "Primary");
+    }
+
+    static async Task ResumeAsync(Workstation shell)
+    {
+        await shell.RunAsync($"kubectl delete pod orders-1-0 -n {East}");
+        await UntilAsync(East, "the wait", status => StoreClusterFixture.Reason(status, "Ready") == "ResumeRequired");
+        await shell.RunAsync(Standby.Find("resume-primary"));
         await UntilRoleAsync(East, "Primary");
     }
 

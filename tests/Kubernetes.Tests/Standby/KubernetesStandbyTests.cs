@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -48,6 +49,8 @@ public sealed class KubernetesStandbyTests
         Assert.Equal(2, failover.GetProperty("revision").GetInt64());
         Assert.True(failover.TryGetProperty("revisionTime", out _));
 
+        await RestartWithoutContactAsync(pair);
+
         await pair.PatchAsync(West, "suspend: false");
         var diverged = await pair.UntilAsync(West, "divergence", status =>
             StoreClusterFixture.Reason(status, "Ready") == "Diverged"
@@ -71,6 +74,32 @@ public sealed class KubernetesStandbyTests
             StoreClusterFixture.Ready(status) && !status.GetProperty("replication").TryGetProperty("stage", out _)
         );
         await PutAsync(East, "alone");
+    }
+
+    /// <summary>The second wait begins while the request that ended the first is still in the spec.</summary>
+    static async Task RestartWithoutContactAsync(StandbyPair pair)
+    {
+        await pair.UntilAsync(East, "the loss of contact", status =>
+            status.GetProperty("replication").TryGetProperty("problem", out _)
+        );
+        await pair.PatchAsync(East, "server: {maxTxnOps: 200}");
+        await pair.UntilAsync(East, "the declined restart", status =>
+            $"{status}".Contains("RestartWouldWait", StringComparison.Ordinal)
+        );
+        await pair.PatchAsync(East, "server: null");
+        string? resumed = null;
+        for (var i = 0; i < 2; i++)
+        {
+            await Kubectl.RunAsync("delete", "pod", $"{East}-1-0", "-n", Namespace);
+            var waiting = await pair.UntilAsync(East, "the wait", status =>
+                StoreClusterFixture.Reason(status, "Ready") == "ResumeRequired" && WaitId(status) != resumed
+            );
+            resumed = WaitId(waiting);
+            await pair.PatchAsync(East, $"replication: {{resume: {resumed}}}");
+            await pair.UntilSettledAsync(East, "Primary", 2);
+        }
+
+        static string? WaitId(JsonElement status) => status.GetProperty("replication").GetProperty("waitId").GetString();
     }
 
     static async Task SuspendAsync(StandbyPair pair, string site)

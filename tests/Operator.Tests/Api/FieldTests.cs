@@ -34,6 +34,7 @@ public sealed class FieldTests
     {
         ["spec.paused"] = "A_paused_cluster_is_not_modified_even_if_a_member_fails",
         ["spec.replication.promotion"] = nameof(PromotionTests.Only_the_Failover_mode_promotes_without_the_primary),
+        ["spec.replication.resume"] = nameof(SiteWaitTests.Only_the_ID_of_the_current_wait_resumes_a_primary),
         ["spec.replication.rejoin"] = nameof(
             StandbyTests.Data_is_discarded_only_after_divergence_and_at_the_confirmed_revision
         ),

@@ -848,6 +848,24 @@ tests:
                 The source may be fenced, so that neither cluster accepts writes. Restore the connection between the
                 clusters, or cancel the switchover.
               runbook_url: operator/docs/runbooks.md#storeswitchoverstuck
+  - name: a primary that waits for its sites alerts, and one that makes contact does not
+    interval: 30s
+    input_series:
+      - series: storecluster_replication_awaiting_resume{job="etcd/s",pod="a"}
+        values: 1x10
+      - series: storecluster_replication_awaiting_resume{job="etcd/restarted",pod="a"}
+        values: 0 0 0 1 1 0x5
+    alert_rule_test:
+      - alertname: StorePrimaryWaiting
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/s }
+            exp_annotations:
+              summary: The primary etcd/s is not serving, because it has no contact with another site.
+              description: >-
+                Another site may have been promoted while this one was down. Restore the contact, or resume the primary
+                if none was promoted.
+              runbook_url: operator/docs/runbooks.md#storeprimarywaiting
   - name: a shadow that has diverged and is not verified alerts, and a late comparison does not
     interval: 1m
     input_series:

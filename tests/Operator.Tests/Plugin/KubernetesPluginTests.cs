@@ -240,6 +240,26 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Resume_primary_names_the_current_wait_after_a_confirmation()
+    {
+        const string WaitId = "wait-00c0ffee00c0ffee";
+        await CreateClusterAsync(
+            """
+            {"replication": {"site": "a", "credentialsSecretRef": {"name": "key"}, "sites": [
+              {"name": "a", "endpoints": ["https://a:2379"]}, {"name": "b", "endpoints": ["https://b:2379"]}]}}
+            """
+        );
+        Assert.Equal(1, (await plugin.RunAsync("resume-primary orders --yes --wait=false")).ExitCode);
+        await SetStatusAsync(new { replication = new { role = "Waiting", waitId = WaitId } });
+        Assert.Contains("use --yes to confirm", (await plugin.RunAsync("resume-primary orders")).Error);
+        Assert.Null((await ReadAsync()).Spec.Replication!.Resume);
+
+        Assert.Equal(0, (await plugin.RunAsync("resume-primary orders --yes --wait=false")).ExitCode);
+
+        Assert.Equal(WaitId, (await ReadAsync()).Spec.Replication!.Resume);
+    }
+
+    [Fact]
     public async Task Restart_is_complete_only_when_the_status_confirms_it()
     {
         await CreateClusterAsync();

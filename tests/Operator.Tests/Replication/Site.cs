@@ -8,7 +8,7 @@ using Operator.Core.Status;
 namespace Operator.Tests;
 
 /// <summary>A healthy cluster with sites, whose status carries over from one reconcile to the next.</summary>
-sealed class Site(ReplicationState? state)
+sealed class Site(ReplicationState? state, int members = 3)
 {
     public static readonly ReplicationSpec Sites = new()
     {
@@ -23,7 +23,7 @@ sealed class Site(ReplicationState? state)
 
     static readonly LinkState Link = new(LinkPhase.Following);
 
-    public World World { get; } = new World().Spec(spec => spec with { Replication = Sites }).Bootstrapped(3);
+    public World World { get; } = new World().Spec(spec => spec with { Replication = Sites, Replicas = members }).Bootstrapped(members);
 
     public ReplicationState? State { get; set; } = state;
 

@@ -95,6 +95,21 @@ public sealed class MovePlannerTests
         Assert.Equal(MoveStep.WriteStatus.Abandoned, Recorded(View(Canceling, Active, Promoted)).Event);
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("SourceUnreachable", false)]
+    public void The_old_copy_is_deleted_only_while_the_standbys_of_the_target_replicate(string? problem, bool deletes)
+    {
+        var view = View(Draining, Fenced, Promoted) with { CASecret = new() };
+        var status = new StoreClusterStatus { Replication = new() { Role = StandbyStatus.Primary, Problem = problem } };
+        view = view with { Cluster = view.Cluster! with { Status = status } };
+        var drained = view.Tenant.Status!.Move! with { PhaseStartedAt = World.Now.AddMinutes(-5) };
+
+        var plan = MoveCleanup.Drain(view, view.OtherClusterView!, drained);
+
+        Assert.Equal(deletes, plan.Step is MoveStep.InOtherCluster);
+    }
+
     [Fact]
     public void A_cancellation_leaves_a_tenant_that_is_not_its_copy()
     {

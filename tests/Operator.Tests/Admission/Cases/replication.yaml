@@ -1,6 +1,7 @@
 # See sizes.yaml for the format.
 
 - spec: {replication: {credentialsSecretRef: {name: key}, site: a, promotion: {epoch: 1}, rejoin: {revision: 7},
+    resume: wait-00c0ffee00c0ffee,
     sites: [{name: a, endpoints: ['https://a:2379']}, {name: b, endpoints: ['https://b:2379']}]}}
 - spec: {replication: {credentialsSecretRef: {name: key}}}
 - spec: {replication: {credentialsSecretRef: {name: key}, site: c,
@@ -13,6 +14,11 @@
   rejected: 'such as https://'
 - spec: {replication: {credentialsSecretRef: {name: key}, rejoin: {revision: 7}}}
   rejected: 'require sites'
+- spec: {replication: {credentialsSecretRef: {name: key}, resume: wait-00c0ffee00c0ffee}}
+  rejected: 'resume requires sites'
+- spec: {replication: {credentialsSecretRef: {name: key}, site: a, resume: 'true',
+    sites: [{name: a, endpoints: ['https://a:2379']}, {name: b, endpoints: ['https://b:2379']}]}}
+  rejected: 'such as wait-'
 
 # Shadows.
 - spec: {shadow: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: etcd}, rateLimit: 16Mi,
