@@ -84,8 +84,7 @@ static class LifecycleCommands
             "If one of them was promoted, the writes that this cluster accepts will be lost."
         );
         await run.Kubectl.SetSpecAsync(cluster, "replication", new JsonObject { ["resume"] = wait });
-        await OperationProgress.FollowAsync(run, cluster, "resuming", now =>
-            now.Status?.Replication switch
+        await OperationProgress.FollowAsync(run, cluster, "resuming", now => now.Status?.Replication switch
             {
                 { Role: StandbyStatus.Standby or StandbyStatus.Fenced } => throw new PluginException(
                     $"{name} was not resumed, because another site has taken over"
@@ -94,7 +93,6 @@ static class LifecycleCommands
                     $"a member of {name} has restarted in the meantime; check the other sites, and repeat the command"
                 ),
                 var status => OperationProgress.Evaluate(now, "Resumed.", status?.Role == StandbyStatus.Primary),
-            }
-        );
+            });
     }
 }

@@ -61,7 +61,9 @@ public static class StandbyReport
             Stage = following is { Goal: LinkGoal.SwitchOver } ? SwitchingOver : link?.Phase.ToString(),
             Revision = link?.Phase != LinkPhase.Copying && state.Role != StoreRole.Primary ? state.Revision : null,
             VerifiedRevision = link?.VerifiedRevision,
-            Promotable = state is { Role: StoreRole.Primary } or { WaitId: not null } or { Shadow: not null } ? null : state.Obstacle is null,
+            Promotable = state is { Role: StoreRole.Primary } or { WaitId: not null } or { Shadow: not null }
+                ? null
+                : state.Obstacle is null,
             WaitId = state.WaitId,
             PrimarySite = state.PrimarySite,
             RevisionTime = following?.RevisionTime,

@@ -39,7 +39,10 @@ static class MoveCleanup
             if (move.PhaseStartedAt is not { } startedAt || target.ObservedAt < startedAt + DrainPeriod)
                 return MovePolicy.Waiting($"waiting for clients to disconnect from StoreCluster {move.Source}");
             // After a failover to a standby that lacks the tenant, the source would have the only copy.
-            if (source.Stored?.Phase == TenantPhase.Moved && target.Cluster?.Status?.Replication?.Problem is { } problem)
+            if (
+                source.Stored?.Phase == TenantPhase.Moved
+                && target.Cluster?.Status?.Replication?.Problem is { } problem
+            )
                 return MovePolicy.Waiting(
                     $"keeping the tenant's copy in StoreCluster {move.Source} until the standbys of {move.Target}"
                         + $" replicate again ({problem})"

@@ -118,9 +118,10 @@ public sealed class SiteStartup(
             await target.DelayAsync(RetryDelay, stopping);
         if (target.View.Replication.Cluster is not null)
             await CatchUpAsync(stopping);
-        return target.View.Replication.Cluster is { IsShadow: false };
+        return target.View.Replication.Site.Length > 0;
     }
 
+    /// <summary>A restored cluster counts as replaying until it has raised its revision.</summary>
     async Task CatchUpAsync(CancellationToken canceled)
     {
         while (node.IsReplaying || await target.ReadIndexAsync(canceled) != StoreError.None)
@@ -129,9 +130,6 @@ public sealed class SiteStartup(
 
     async Task JoinAsync(SiteOptions sites, CancellationToken stopping)
     {
-        // A restored cluster may still need its link to raise the revision.
-        while (node.IsReplaying)
-            await target.DelayAsync(RetryDelay / 10, stopping);
         var join = new JoinSites
         {
             Link = target.NewId(),

@@ -19,7 +19,10 @@ public sealed class SitePlanner(StateView view, SiteSurvey survey, Capacity capa
         if (survey.Duplicate is { } duplicate)
             return duplicate;
         if (Own.OwnsEpoch)
-            return new LinkPlan(LinkAction.Wait, survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed(ProblemReason.SourceUnreachable));
+            return new LinkPlan(
+                LinkAction.Wait,
+                survey.Failure ?? CheckFence() ?? CheckStandbys() ?? CheckListed(ProblemReason.SourceUnreachable)
+            );
         if (survey.PrimaryFor(Own) is { } primary)
             return LinkLevels.CheckSource(view, primary) is { } incompatible
                 ? incompatible

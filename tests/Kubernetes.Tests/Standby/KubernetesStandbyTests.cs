@@ -99,7 +99,8 @@ public sealed class KubernetesStandbyTests
             await pair.UntilSettledAsync(East, "Primary", 2);
         }
 
-        static string? WaitId(JsonElement status) => status.GetProperty("replication").GetProperty("waitId").GetString();
+        static string? WaitId(JsonElement status) =>
+            status.GetProperty("replication").GetProperty("waitId").GetString();
     }
 
     static async Task SuspendAsync(StandbyPair pair, string site)

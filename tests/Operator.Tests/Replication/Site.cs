@@ -23,7 +23,8 @@ sealed class Site(ReplicationState? state, int members = 3)
 
     static readonly LinkState Link = new(LinkPhase.Following);
 
-    public World World { get; } = new World().Spec(spec => spec with { Replication = Sites, Replicas = members }).Bootstrapped(members);
+    public World World { get; } =
+        new World().Spec(spec => spec with { Replication = Sites, Replicas = members }).Bootstrapped(members);
 
     public ReplicationState? State { get; set; } = state;
 

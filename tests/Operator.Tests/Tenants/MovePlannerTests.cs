@@ -101,7 +101,10 @@ public sealed class MovePlannerTests
     public void The_old_copy_is_deleted_only_while_the_standbys_of_the_target_replicate(string? problem, bool deletes)
     {
         var view = View(Draining, Fenced, Promoted) with { CASecret = new() };
-        var status = new StoreClusterStatus { Replication = new() { Role = StandbyStatus.Primary, Problem = problem } };
+        var status = new StoreClusterStatus
+        {
+            Replication = new() { Role = StandbyStatus.Primary, Problem = problem },
+        };
         view = view with { Cluster = view.Cluster! with { Status = status } };
         var drained = view.Tenant.Status!.Move! with { PhaseStartedAt = World.Now.AddMinutes(-5) };
 

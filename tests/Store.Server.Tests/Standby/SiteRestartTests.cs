@@ -24,7 +24,10 @@ public sealed class SiteRestartTests
 
         await a.StartAsync();
 
-        Assert.Contains("store standby resume", await RejectedAsync(StatusCode.Unavailable, () => a.Root.PutAsync("a")));
+        Assert.Contains(
+            "store standby resume",
+            await RejectedAsync(StatusCode.Unavailable, () => a.Root.PutAsync("a"))
+        );
         await a.Member.WaitForLogAsync(WaitMessage);
         Assert.Equal(1, await a.MetricAsync("awaiting_resume"));
         Assert.StartsWith("503", await a.ProbeAsync());

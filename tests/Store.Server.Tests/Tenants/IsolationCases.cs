@@ -135,7 +135,10 @@ static class IsolationCases
         .. Names("Auth", "RoleGrantPermission RoleRevokePermission"),
         .. Names("Backup", "Copy Cluster ServeQueries"),
         .. Names("TenantService", "Create Update Get List Delete Configure Restore Export Import"),
-        .. Names("ReplicationService", "Status Follow Promote Resume Cancel Rejoin LostWrites AuthorizeMove EraseHistory"),
+        .. Names(
+            "ReplicationService",
+            "Status Follow Promote Resume Cancel Rejoin LostWrites AuthorizeMove EraseHistory"
+        ),
         .. Names("ReplicationSource", "Describe Copy Pull Digest Fence Unfence Revoke Epochs"),
         .. Names("UpgradeService", "Status Finalize"),
     ];
