@@ -45,8 +45,8 @@ static class LinkRules
     public static string SitesRequiredMessage(bool isPrimary) =>
         isPrimary
             ? "another site may still be running; delete it, or restore spec.replication.sites"
-            : "the cluster is not serving as the primary; restore spec.replication.sites, and promote or resume it before"
-                + " you remove them";
+            : "the cluster is not serving as the primary; restore spec.replication.sites, and promote or resume it"
+                + " before you remove them";
 
     /// <summary>Replaces the data of a cluster that cannot follow its source.</summary>
     public static Decision? Rejoin(Diagnosis diagnosis) =>

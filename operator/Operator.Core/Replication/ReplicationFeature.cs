@@ -14,7 +14,7 @@ sealed class ReplicationFeature : Feature
 
     public static bool HasSites(V1PodSpec? pod) => SitesOf(pod) is not null;
 
-    /// <summary>Returns whether the spec replaces a URL or a Secret with which a pod contacts the other sites.</summary>
+    /// <summary>Returns whether the spec replaces a URL or a Secret that a pod uses for the other sites.</summary>
     public static bool MayRestoreContact(V1PodSpec? pod, ReplicationSpec spec)
     {
         var mounted = pod?.Volumes?.FirstOrDefault(volume => volume.Name == Volume)?.Projected?.Sources ?? [];

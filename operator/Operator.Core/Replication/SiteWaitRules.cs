@@ -14,7 +14,7 @@ static class SiteWaitRules
             ? new ResumePrimary(wait)
             : null;
 
-    /// <summary>Declines to restart the only voter of a serving primary that would then wait for another site.</summary>
+    /// <summary>Declines to restart the only voter of a primary that would then wait for another site.</summary>
     public static Decision.Decline? CheckRestart(Diagnosis diagnosis, MemberHealth member)
     {
         var view = diagnosis.View;

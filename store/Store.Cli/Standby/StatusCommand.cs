@@ -11,8 +11,7 @@ static class StatusCommand
 {
     static readonly Option<bool> Check = new("--check")
     {
-        Description =
-            "Exit with 1 if the cluster is waiting, has no complete copy of the data, or its link has a problem.",
+        Description = "Exit with 1 if the cluster is waiting, has no complete data, or its link has a problem.",
     };
 
     public static Command Create() =>

@@ -47,7 +47,7 @@ public sealed class PeerConfirmations
         storedTerm = status.Current.Term;
     }
 
-    /// <summary>Whether this member is connected to a leader other than itself, or to enough voters to elect one.</summary>
+    /// <summary>Whether this member is connected to another member that leads, or to a quorum.</summary>
     public bool IsConnected =>
         status.Current is var current
         && (network.IsConnected(current.Leader) || IsQuorum(id => id == current.Id || network.IsConnected(id)));

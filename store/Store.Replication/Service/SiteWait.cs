@@ -72,7 +72,7 @@ public sealed class SiteWait(
     TimeSpan? TimeoutFor(bool servesAnyway) =>
         sources.Sites is { } sites ? sites.StartupTimeout ?? (servesAnyway ? ContactTime : null) : null;
 
-    /// <summary>A primary that is fenced for a switchover gets no epoch, so this is repeated until it is unfenced.</summary>
+    /// <summary>A primary that is fenced for a switchover can start no epoch, and keeps waiting.</summary>
     async Task ServeUnconfirmedAsync(TimeSpan timeout, CancellationToken canceled)
     {
         if (

@@ -75,7 +75,8 @@ public static class PromotionChecks
                 "this cluster is empty or has lost data, so it cannot continue its history; see 'store standby status',"
                     + " and use 'store standby promote --force' to serve its data with new revisions",
             { OwnsEpoch: true } =>
-                "this cluster is fenced for a switchover; if the other site is lost, use 'store standby promote --force'",
+                "this cluster is fenced for a switchover; if the other site is lost, use 'store standby promote"
+                    + " --force'",
             _ => $"this cluster is not the primary; the last known primary is site {own.Latest?.Site}",
         };
 

@@ -12,7 +12,7 @@ public sealed class QuorumWatch(long limitMs)
 
     long? disconnectedSinceMs;
 
-    /// <summary>The time at which the member counts as interrupted, unless it is observed with a leader again.</summary>
+    /// <summary>When the member counts as interrupted, unless it is observed with a leader again.</summary>
     public long IntactUntilMs { get; private set; } = long.MinValue;
 
     /// <summary>Returns whether the member has been interrupted since the previous observation.</summary>

@@ -57,7 +57,7 @@ sealed record SiteProcedure(string Name, SiteLoss Loss, Func<SiteRound, Task> Ru
         await round.Primary.StartAsync();
     }
 
-    /// <summary>A disturbance may heal the link, after which the former primary steps down instead of waiting.</summary>
+    /// <summary>A disturbance may heal the link, so that the former primary steps down instead.</summary>
     static async Task ReturnWithoutContactAsync(SiteRound round)
     {
         round.Primary.Kill();
