@@ -117,7 +117,7 @@ public sealed record RestoreSpec
             + " restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest"
             + " state if backupRef is not set."
     )]
-    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 35)]
     [Timestamp]
     public string? Time { get; init; }
 

@@ -166,7 +166,7 @@ public sealed record StoreRestoreSpec
             + " restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest"
             + " state if backupRef is not set."
     )]
-    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 35)]
     [Timestamp]
     public string? Time { get; init; }
 

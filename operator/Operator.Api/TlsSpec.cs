@@ -35,7 +35,7 @@ public sealed record TlsSpec
         "Rotates self-signed CAs that were created before this time, such as 2026-11-27T08:00:00Z, and reissues their"
             + " certificates."
     )]
-    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 35)]
     [Timestamp]
     public string? RotateCABefore { get; init; }
 

@@ -20,9 +20,9 @@ static class Patterns
     /// <summary>A cluster ID of at most 16 hexadecimal digits.</summary>
     public const string ClusterId = "^[0-9a-f]{1,16}$";
 
-    /// <summary>A timestamp with a time zone, such as 2026-11-27T20:34:00Z, of at most 33 characters.</summary>
+    /// <summary>A timestamp with a time zone, such as 2026-11-27T20:34:00Z, of at most 35 characters.</summary>
     public const string Timestamp =
-        "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?"
+        "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?"
         + "(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$";
 
     /// <summary>A five-field cron expression or a macro such as @daily, of at most 100 characters.</summary>

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Operator.Api;
 using Operator.Cli.Platform;
 using Operator.Cli.Tunnel;
+using Store.Client;
 
 namespace Operator.Cli.Commands;
 
@@ -23,13 +24,27 @@ static class ClientCommands
     /// The <c>ETCDCTL_</c> environment variables that are not passed on, because the user may have set them for another
     /// cluster.
     /// </summary>
-    static readonly string[] RemovedVariables = ["CACERT", "CERT", "KEY", "USER", "PASSWORD", "DISCOVERY_SRV", "API"];
+    static readonly string[] RemovedVariables =
+    [
+        "CACERT",
+        "CERT",
+        "KEY",
+        "USER",
+        "PASSWORD",
+        "PASSWORD_FILE",
+        "DISCOVERY_SRV",
+        "API",
+    ];
 
     public static Task EtcdctlAsync(Invocation run) =>
         RunAsync(run, "etcdctl", "install it from https://etcd.io/docs/latest/install/");
 
     public static Task StoreAsync(Invocation run) =>
         RunAsync(run, "store", "install it from the release's archive store-VERSION-linux-ARCH.tar.gz");
+
+    /// <summary>Returns the words with which suggested commands start <c>store</c> for this cluster.</summary>
+    public static string StoreLauncher(Invocation run, StoreCluster cluster) =>
+        $"{run.Kubectl.Suggest("store", cluster.Name())} --";
 
     static async Task RunAsync(Invocation run, string program, string installHint)
     {
@@ -72,6 +87,7 @@ static class ClientCommands
         var start = new ProcessStartInfo(program, arguments);
         foreach (var setting in RemovedVariables)
             start.Environment.Remove($"ETCDCTL_{setting}");
+        start.Environment[ShellWords.LauncherVariable] = StoreLauncher(run, cluster);
         if (cluster.Spec.Auth?.RootSecret is { } root && !arguments.Any(argument => argument.Split('=')[0] == "--user"))
         {
             var hint =

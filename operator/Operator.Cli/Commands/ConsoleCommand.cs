@@ -16,7 +16,10 @@ static class ConsoleCommand
         using var listener = new ConsoleListener(
             token => tunnel.ConnectAsync(SslApplicationProtocol.Http11, token),
             await FindRootPasswordAsync(run, cluster)
-        );
+        )
+        {
+            Launcher = ClientCommands.StoreLauncher(run, cluster),
+        };
         Terminal.Print(listener.Link);
         Terminal.Note("The link can be opened only once. Press Ctrl-C to close the console.");
         using var browser = new BrowserLauncher();

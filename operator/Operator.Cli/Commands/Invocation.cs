@@ -75,7 +75,7 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
                 $"StoreCluster {paused.Name()} is paused; set spec.paused to false"
             ),
             { Spec.Suspend: true } suspended when !allowSuspended => throw new PluginException(
-                $"StoreCluster {suspended.Name()} is suspended; run 'kubectl storecluster resume {suspended.Name()}'"
+                $"StoreCluster {suspended.Name()} is suspended; run: {Kubectl.Suggest("resume", suspended.Name())}"
             ),
             var cluster => cluster,
         };

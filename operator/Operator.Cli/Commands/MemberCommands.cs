@@ -47,7 +47,7 @@ static class MemberCommands
     public static async Task TransferAsync(Invocation run)
     {
         var cluster = await run.GetActiveClusterAsync();
-        var target = ChooseLeader(cluster, run.Parsed.GetValue(Target));
+        var target = ChooseLeader(run, cluster, run.Parsed.GetValue(Target));
         var term = cluster.Status!.Term ?? 0;
         await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
         await OperationProgress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
@@ -58,11 +58,11 @@ static class MemberCommands
         });
     }
 
-    static string ChooseLeader(StoreCluster cluster, string? requested)
+    static string ChooseLeader(Invocation run, StoreCluster cluster, string? requested)
     {
         if (cluster.Status is not { Leader: { } leader, Members: { } members })
             throw new PluginException(
-                $"the cluster has no leader; for details, run 'kubectl storecluster status {cluster.Name()}'"
+                $"the cluster has no leader; for details, run: {run.Kubectl.Suggest("status", cluster.Name())}"
             );
         var candidates = requested is null
             ? members.Where(member => member.Name != leader)

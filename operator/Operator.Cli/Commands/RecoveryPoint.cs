@@ -1,7 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Store.Client;
-using static Store.Protocol.History.PointInTime;
+using Store.Client.Times;
 
 namespace Operator.Cli.Commands;
 
@@ -11,19 +10,22 @@ sealed record RecoveryPoint(string? Time, long? Revision)
     /// <summary>Parses the syntax of the store's commands. An age is relative to the local clock.</summary>
     public static RecoveryPoint? Parse(ArgumentResult result)
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        switch (PointInTimeSyntax.Parse(result.Tokens[0].Value, out _))
+        var now = DateTimeOffset.UtcNow;
+        try
         {
-            case { PointCase: PointOneofCase.Revision } point:
+            var point = PointInTimeSyntax.Parse(result.Tokens[0].Value, now, SystemZone.Current, out _);
+            if (point.HasRevision)
                 return new RecoveryPoint(Time: null, point.Revision);
-            case { PointCase: PointOneofCase.TimeMs } point:
-                return FromUnixMilliseconds(point.TimeMs);
-            case { PointCase: PointOneofCase.AgeMs } point when point.AgeMs <= now:
-                return FromUnixMilliseconds(now - point.AgeMs);
-            default:
-                result.AddError("--at must be a revision, an age such as 10m, or a time such as 2026-11-27T20:34:00Z.");
-                return null;
+            var milliseconds = point.HasTimeMs ? point.TimeMs : now.ToUnixTimeMilliseconds() - point.AgeMs;
+            if (milliseconds >= 0)
+                return FromUnixMilliseconds(milliseconds);
+            result.AddError("--at must not be earlier than 1970.");
         }
+        catch (FormatException exception)
+        {
+            result.AddError($"--at: {exception.Message}.");
+        }
+        return null;
     }
 
     static RecoveryPoint FromUnixMilliseconds(long milliseconds)

@@ -34,7 +34,7 @@ static class StatusCommand
                 }
             );
         else
-            Print(cluster, status, warnings);
+            Print(run, cluster, status, warnings);
     }
 
     static IEnumerable<string> SharedNodeWarnings(StoreClusterStatus status) =>
@@ -44,7 +44,7 @@ static class StatusCommand
         where node.Count() > 1
         select $"{string.Join(", ", node)} share node {node.Key}";
 
-    static void Print(StoreCluster cluster, StoreClusterStatus status, List<string> warnings)
+    static void Print(Invocation run, StoreCluster cluster, StoreClusterStatus status, List<string> warnings)
     {
         Terminal.Print(
             $"{cluster.Name()}: {status.Phase ?? "Pending"}, {status.ReadyReplicas ?? 0} of {cluster.Spec.Replicas}"
@@ -59,7 +59,7 @@ static class StatusCommand
         if (status.ClientSecretName is { } secret)
             Terminal.Print($"Client certificate: Secret {secret}");
         if (status.FeatureLevel is { } level)
-            Terminal.Print($"Feature level: {level}{DescribeUpgrade(cluster.Name(), status)}");
+            Terminal.Print($"Feature level: {level}{DescribeUpgrade(run, cluster.Name(), status)}");
         if (status.Replication is { Epoch: not null } replication)
             Terminal.Print($"Replication: {Describe(replication)}");
         if (status.Tenants is { } tenants && status.Replication is null or { Role: StandbyStatus.Primary })
@@ -81,13 +81,13 @@ static class StatusCommand
         );
     }
 
-    static string DescribeUpgrade(string cluster, StoreClusterStatus status) =>
+    static string DescribeUpgrade(Invocation run, string cluster, StoreClusterStatus status) =>
         status.AvailableFeatureLevel is not null
             ? $"; level {status.AvailableFeatureLevel} is available"
                 + (
                     Terminal.FormatTime(status.AutoFinalizeTime) is { } time
                         ? $", and will be finalized at {time}"
-                        : $" (run 'kubectl storecluster finalize {cluster}')"
+                        : $"; to finalize it, run: {run.Kubectl.Suggest("finalize", cluster)}"
                 )
             : "";
 

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Operator.Api;
 using Operator.Api.Schema;
 using Operator.Cli.Platform;
+using Store.Client;
 
 namespace Operator.Cli.Kubernetes;
 
@@ -25,6 +26,19 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     /// repeated flag.
     /// </summary>
     public Kubectl InNamespace(string @namespace) => this with { Flags = [.. Flags, $"--namespace={@namespace}"] };
+
+    /// <summary>
+    /// Builds a command of the plugin for the same Kubernetes cluster, namespace and user, without the user's secrets.
+    /// Print it at the end of a line, without quotes.
+    /// </summary>
+    public string Suggest(string verb, string cluster) =>
+        ShellWords.Join([
+            $"kubectl storecluster {verb}",
+            .. Flags
+                .Where(flag => flag.Split('=')[0] is not ("--token" or "--password"))
+                .Prepend(cluster)
+                .Select(ShellWords.Quote),
+        ]);
 
     public async Task<T> GetAsync<T>(string name, string hint = "") =>
         Parse<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));

@@ -53,6 +53,9 @@ sealed class ConsoleListener : IDisposable
 
     public string Link { get; }
 
+    /// <summary>The words with which the console's suggested commands start.</summary>
+    public string Launcher { get; init; } = "";
+
     public async Task ServeAsync(CancellationToken cancellation)
     {
         while (true)
@@ -86,7 +89,8 @@ sealed class ConsoleListener : IDisposable
                 Deny(response, router.UsedLinkMessage);
                 break;
             case ConsoleRoute.Info:
-                Reply(response, HttpStatusCode.OK, new { user = rootPassword is null ? "" : "root" });
+                var user = rootPassword is null ? "" : "root";
+                Reply(response, HttpStatusCode.OK, new { user, target = new { program = Launcher } });
                 break;
             // The member's own redirect is not forwarded, because it could lead anywhere.
             case ConsoleRoute.Page { Path: "/console" }:

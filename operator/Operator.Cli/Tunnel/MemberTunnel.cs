@@ -35,7 +35,7 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
         {
             var missing = memberName is null ? "ready member" : $"pod for member {memberName}";
             throw new PluginException(
-                $"StoreCluster {name} has no {missing}; for details, run 'kubectl storecluster status {name}'"
+                $"StoreCluster {name} has no {missing}; for details, run: {kubectl.Suggest("status", name)}"
             );
         }
 

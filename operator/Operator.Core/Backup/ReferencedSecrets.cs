@@ -71,11 +71,16 @@ public static class ReferencedSecrets
             is { Name: var name }
             ? new SecretError(
                 Reason.SecretMissing,
-                $"Secret {name} in spec.podTemplate.spec.imagePullSecrets does not exist; create it: kubectl create"
-                    + $" secret docker-registry {name} -n {@namespace} --docker-server=... --docker-username=..."
-                    + $" --docker-password=..."
+                $"Secret {name} in spec.podTemplate.spec.imagePullSecrets does not exist; {PullSecretAdvice(name, @namespace)}"
             )
             : null;
+
+    /// <summary>The schema does not validate this name, and an administrator may paste the command.</summary>
+    static string PullSecretAdvice(string name, string @namespace) =>
+        name is [not '-', ..] && name.All(each => char.IsAsciiLetterOrDigit(each) || each is '-' or '.')
+            ? $"create it: kubectl create secret docker-registry {name} -n {@namespace} --docker-server=..."
+                + " --docker-username=... --docker-password=..."
+            : "correct its name, which is invalid";
 
     static SecretError? ValidateCredentials(
         BackupTargetSpec target,

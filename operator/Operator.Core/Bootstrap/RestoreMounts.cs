@@ -86,8 +86,14 @@ sealed record RestoreMounts(
         if (restore.BackupSetId is { } cluster)
             yield return $"--backup-set={cluster.PadLeft(16, '0')}";
         if (restore.Time is { } time)
-            yield return $"--at={time}";
+            yield return $"--at={WithoutNanoseconds(time)}";
         if (restore.Revision is { } revision)
             yield return $"--at={revision}";
     }
+
+    /// <summary>Version 0.1.0 of the store accepts at most seven decimal places.</summary>
+    static string WithoutNanoseconds(string time) =>
+        time.Split('.') is [var seconds, var rest] && rest.AsSpan().IndexOfAny("Z+-") is > 7 and var zone
+            ? $"{seconds}.{rest[..7]}{rest[zone..]}"
+            : time;
 }

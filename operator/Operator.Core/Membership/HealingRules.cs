@@ -40,7 +40,8 @@ static class HealingRules
             return new Decision.Decline(
                 MembershipReasons.ManualHealing,
                 $"{lost.Loss!.Message}; spec.healing.mode is Manual, so {lost.Name} is not replaced until you run"
-                    + $" 'kubectl storecluster replace-member {diagnosis.View.Name} {lost.Name}'"
+                    + $" 'kubectl storecluster replace-member {diagnosis.View.Name} {lost.Name} -n"
+                    + $" {diagnosis.View.Namespace}'"
             );
         if (diagnosis.View.ObservedAt < due)
             return new Decision.Decline(

@@ -184,7 +184,7 @@ public static class PodHealth
         }
 
         return wait.Reason == "CrashLoopBackOff" && container.LastState?.Terminated is { } ended
-            ? StoreExit.CrashLoop(ended, member)
+            ? StoreExit.CrashLoop(ended, member, pod.Namespace())
             : new Health(
                 MemberState.Failed,
                 Reason.ContainerFailed,
@@ -212,7 +212,7 @@ public static class PodHealth
             && health.Reason.IsAnyOf(Reason.Exited, Reason.Starting, Reason.ReadinessFailed)
             && (store?.State?.Terminated ?? store?.LastState?.Terminated) is { } exit
             && !(now - store!.State?.Running?.StartedAt >= StuckAfter)
-            ? StoreExit.CrashLoop(exit, member)
+            ? StoreExit.CrashLoop(exit, member, pod!.Namespace())
             : health;
     }
 

@@ -36,8 +36,12 @@ static class StoreExit
             _ => null,
         };
 
-    public static Health CrashLoop(V1ContainerStateTerminated exit, MemberName member) =>
-        new(MemberState.Failed, Reason.CrashLooping, $"{Describe(exit, member)}; see 'kubectl logs {member.Pod}'");
+    public static Health CrashLoop(V1ContainerStateTerminated exit, MemberName member, string @namespace) =>
+        new(
+            MemberState.Failed,
+            Reason.CrashLooping,
+            $"{Describe(exit, member)}; see 'kubectl logs {member.Pod} -n {@namespace}'"
+        );
 
     /// <summary>
     /// Describes why the store exited. If the store was killed, the termination message is omitted. In that case the

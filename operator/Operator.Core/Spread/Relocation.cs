@@ -57,7 +57,8 @@ static class Relocation
         if (Crowding.Find(diagnosis) is not { } crowding)
             return null;
         var view = diagnosis.View;
-        var command = $"'kubectl storecluster replace-member {view.Name} {crowding.Members[^1].Name}'";
+        var command =
+            $"'kubectl storecluster replace-member {view.Name} {crowding.Members[^1].Name} -n {view.Namespace}'";
         var remedy =
             view.Observed<NodeObservation>() is null ? $"the operator cannot list nodes; if one is free, run {command}"
             : !crowding.HasRoom ? "no other node is available; add or uncordon one"

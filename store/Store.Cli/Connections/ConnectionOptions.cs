@@ -13,7 +13,7 @@ public static class ConnectionOptions
 {
     const string DefaultEndpoint = "127.0.0.1:2379";
 
-    static readonly Option<string> EndpointList = Value(
+    internal static readonly Option<string> EndpointList = Value(
         "--endpoints",
         "URLS",
         $"Comma-separated client URLs (default: {DefaultEndpoint}; on kubeadm, with its certificates and its shadow)."

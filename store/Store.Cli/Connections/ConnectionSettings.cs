@@ -22,9 +22,9 @@ public static class ConnectionSettings
         "--insecure-skip-tls-verify",
         "Do not verify the member's certificate."
     );
-    static readonly Option<string> User = Value("--user", "NAME[:PASSWORD]", "User to authenticate as.");
-    static readonly Option<string> Password = Value("--password", "PASSWORD", "Password for --user.");
-    static readonly Option<string> PasswordFile = Value(
+    internal static readonly Option<string> User = Value("--user", "NAME[:PASSWORD]", "User to authenticate as.");
+    internal static readonly Option<string> Password = Value("--password", "PASSWORD", "Password for --user.");
+    internal static readonly Option<string> PasswordFile = Value(
         "--password-file",
         "FILE",
         "File with the password for --user. Unlike --password, it does not appear in the process list."
@@ -104,6 +104,10 @@ public static class ConnectionSettings
     internal static bool HasTls(FlagReader flags) =>
         flags.Boolean(SkipVerify) is true || flags.Text(CAFile) is not null || flags.Text(CertFile) is not null;
 
+    /// <summary>Returns the user without a password. As in etcdctl, a separate password allows colons in it.</summary>
+    internal static string? UserName(FlagReader flags) =>
+        (flags.Text(Password) ?? flags.Text(PasswordFile)) is null ? flags.Text(User)?.Split(':')[0] : flags.Text(User);
+
     static MemberOptions WithUser(MemberOptions options, FlagReader flags)
     {
         if (flags.IsSpecified(Password) && flags.IsSpecified(PasswordFile))
@@ -119,8 +123,19 @@ public static class ConnectionSettings
             return options with { User = user, Password = password };
         if (user.Split(':', 2) is [var name, var inline])
             return options with { User = name, Password = inline };
-        throw new ConfigurationException(
-            "--user requires a password; use --user NAME:PASSWORD, --password or --password-file"
-        );
+        // A suggested command repeats the user of ETCDCTL_USER, whose password still applies.
+        var found =
+            flags.Variable(User)?.Split(':', 2) is [var same, var inherited] && same == user
+                ? inherited
+                : PasswordPrompt.Read(user);
+        return found is null
+            ? throw new ConfigurationException(
+                "--user requires a password; use --user NAME:PASSWORD, --password or --password-file"
+            )
+            : options with
+            {
+                User = user,
+                Password = found,
+            };
     }
 }

@@ -50,7 +50,9 @@ public sealed class FlagReader(ParseResult parsed, Func<string, string?> environ
             ? (int)Math.Min(bytes, int.MaxValue)
             : null;
 
-    string? Variable(Option option) => environment(VariableName(option)) is { Length: > 0 } value ? value : null;
+    internal string? Variable(Option option) =>
+        environment(VariableName(option)) is { Length: > 0 } value ? value : null;
 
-    static string VariableName(Option option) => "ETCDCTL_" + option.Name[2..].ToUpperInvariant().Replace('-', '_');
+    internal static string VariableName(Option option) =>
+        "ETCDCTL_" + option.Name[2..].ToUpperInvariant().Replace('-', '_');
 }

@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Store.Client;
+using Store.State.History;
 
 namespace Store.Cli.Connections;
 
@@ -14,9 +16,28 @@ public sealed record KeySelection(string Name, bool HasPrefixFlag)
 
     public bool IsSingleKey => Name.Length > 0 && !HasPrefixFlag && !Name.EndsWith('/');
 
-    public ByteString Key => Name.Length == 0 ? Unbounded : ParseKey(Name);
+    /// <summary>The key or the prefix.</summary>
+    public ByteString Bytes => ParseKey(Name);
 
-    public ByteString RangeEnd => IsSingleKey ? ByteString.Empty : PrefixEnd(ParseKey(Name));
+    public ByteString Key => Name.Length == 0 ? Unbounded : Bytes;
+
+    public ByteString RangeEnd => IsSingleKey ? ByteString.Empty : PrefixEnd(Bytes);
+
+    /// <summary>Selects one key, with a name that can be pasted into a shell. It may end with a slash.</summary>
+    public static KeySelection Of(ByteString key) =>
+        new(key.Span.EndsWith("/"u8) ? Hex(key) : NameOf(key), HasPrefixFlag: false);
+
+    /// <inheritdoc cref="Of(ByteString)"/>
+    public static KeySelection Of(KubernetesKey key) => Of(ByteString.CopyFromUtf8($"{key}"));
+
+    /// <summary>Selects all keys with a prefix, with a name that can be pasted into a shell.</summary>
+    public static KeySelection OfPrefix(ByteString prefix)
+    {
+        var name = NameOf(prefix);
+        return new(name, HasPrefixFlag: !name.EndsWith('/'));
+    }
+
+    public static string Hex(ByteString key) => "0x" + Convert.ToHexString(key.Span);
 
     /// <summary>
     /// Parses a key in the format that the commands print. Uppercase hex such as 0x00FF denotes raw bytes. Lowercase
@@ -36,4 +57,13 @@ public sealed record KeySelection(string Name, bool HasPrefixFlag)
         end[^1]++;
         return UnsafeByteOperations.UnsafeWrap(end);
     }
+
+    /// <summary>
+    /// A key that starts with a dash would be a flag. Hex avoids that without "--", after which the user could not add
+    /// --yes.
+    /// </summary>
+    static string NameOf(ByteString key) =>
+        key.ToStringUtf8() is var text and not ['-', ..] && ShellWords.IsVisible(text) && ParseKey(text) == key
+            ? text
+            : Hex(key);
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Grpc.Core;
+using Store.Cli.Suggestions;
 using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
@@ -16,6 +17,10 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
     MemberConnection? etcd;
 
     public MemberClient Member => member;
+
+    /// <summary>Builds commands for the same cluster, user and keyspace.</summary>
+    public SuggestedCommands Commands =>
+        field ??= SuggestedCommands.For(parsed ?? throw new InvalidOperationException("there is no command line"));
 
     /// <summary>The tenant whose keys root selects, or <c>null</c> for the user's own keyspace.</summary>
     public string? Tenant { get; set; }

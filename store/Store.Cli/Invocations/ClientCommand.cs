@@ -31,7 +31,7 @@ static class ClientCommand
         {
             throw new ConfigurationException(
                 explain?.Invoke(ConnectionErrors.CodeOf(exception))
-                    ?? await ConnectionErrors.DescribeAsync(exception, parsed)
+                    ?? ControlCharacters.Escape(await ConnectionErrors.DescribeAsync(exception, parsed))
             );
         }
     }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;
@@ -17,6 +18,8 @@ public record Invocation(ParseResult Parsed, MemberConnection Connection)
     public TextWriter Out => Parsed.InvocationConfiguration.Output;
 
     public TextWriter Error => Parsed.InvocationConfiguration.Error;
+
+    public SuggestedCommands Commands => Connection.Commands;
 
     public bool IsJson => Format("json") == "json";
 

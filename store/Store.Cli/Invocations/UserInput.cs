@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Store.Cli.Options;
 using Store.Cli.Output;
 using Store.Client;
+using Store.Client.Times;
 using Store.Protocol;
 using Store.Protocol.History;
 
@@ -15,16 +17,39 @@ public static class UserInput
     {
         if (parsed.GetValue(option) is not { } text)
             return null;
-        var point = PointInTimeSyntax.Parse(text, out var isYesterday)
-            ?? throw new ConfigurationException(
-                $"{option.Name} must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
-                    + $" not '{text}'"
-            );
-        if (isYesterday)
-            parsed.InvocationConfiguration.Error.WriteLine(
-                $"{text} is later than the current time; using {TimeFormat.Format(point.TimeMs)}."
-            );
-        return point;
+        try
+        {
+            var point = PointInTimeSyntax.Parse(text, DateTimeOffset.UtcNow, SystemZone.Current, out var isEarlierDate);
+            if (isEarlierDate)
+                parsed.InvocationConfiguration.Error.WriteLine(
+                    $"{UntrustedText.Line(text)} is later than the current time; using"
+                        + $" {TimeFormat.Format(point.TimeMs)}."
+                );
+            return point;
+        }
+        catch (FormatException exception)
+        {
+            throw new ConfigurationException($"{option.Name}: {exception.Message}");
+        }
+    }
+
+    /// <summary>
+    /// Returns the error for a point in time that the shell has split into words, or <c>null</c>. Its first word would
+    /// be another time, and the second word, such as UTC, would be a key.
+    /// </summary>
+    public static string? FindSplitTime(ParseResult parsed)
+    {
+        var options = parsed.CommandResult.Command.Options.Where(option => option.HelpName == Vocabulary.When);
+        foreach (var (index, token) in parsed.Tokens.Index())
+        {
+            if (token.Type != TokenType.Option || !options.Any(option => option.Name == token.Value))
+                continue;
+            var words = parsed.Tokens.Skip(index + 1).TakeWhile(next => next.Type == TokenType.Argument).ToList();
+            for (var count = words.Count; count > 1; count--)
+                if (string.Join(' ', words.Take(count)) is var text && PointInTimeSyntax.Matches(text))
+                    return $"specify the point in time as one argument: {ShellWords.Flag(token.Value, text)}";
+        }
+        return null;
     }
 
     /// <summary>Prompts for confirmation, unless --yes is set. The end of the input counts as no.</summary>

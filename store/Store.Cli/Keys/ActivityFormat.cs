@@ -1,5 +1,5 @@
-using Store.Cli.KubernetesRestore;
 using Store.Cli.Output;
+using Store.Cli.Suggestions;
 using Store.Protocol;
 using Store.Protocol.History;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
@@ -9,11 +9,7 @@ namespace Store.Cli.Keys;
 /// <summary>Prints groups of changes for <c>store history --summary</c>.</summary>
 static class ActivityFormat
 {
-    const int MaxResources = 6,
-        MaxSelectors = 8;
-
-    const string LaterVersions =
-        "That revision lacks the last versions of some keys. To list them, run 'store history KEY --deleted'.";
+    const int MaxResources = 6;
 
     /// <summary>Prints the groups of a range, newest first.</summary>
     /// <param name="request">The first page. Its limit is the number of groups to print.</param>
@@ -27,9 +23,7 @@ static class ActivityFormat
             if (run.IsJson)
                 responses.ForEach(run.WriteJson);
             else
-                groups.ForEach(group =>
-                    run.Out.WriteLine(ControlCharacters.Escape(Describe(group, run.Keys.Name), kept: "\n"))
-                );
+                groups.SelectMany(group => Describe(group, run)).ToList().ForEach(run.Out.WriteLine);
             request.UntilRevision = responses[0].NextRevision;
             remaining = remaining - groups.Count;
             if (request.UntilRevision == 0 && responses[0].RequiredRole is { Length: > 0 } role)
@@ -39,44 +33,28 @@ static class ActivityFormat
             await run.Error.WriteLineAsync($"More changes exist. Use --limit {2 * request.Limit} to list more.");
         else if (remaining == request.Limit)
             await run.Error.WriteLineAsync(
-                "No changes found in the member's history. To search the backups, run 'store history KEY --since 3d'."
+                "No changes found in the member's history. To search the backups, run:"
+                    + $" {run.Commands.History(run.Keys, "--since 3d")}"
             );
         return 0;
     }
 
-    /// <param name="range">The key or prefix that was searched.</param>
-    static string Describe(ChangeGroup group, string range)
+    static IEnumerable<string> Describe(ChangeGroup group, HistoryInvocation run)
     {
         var resources = group.Resources.Select(each => $"{Total(each.Counts)} {each.Resource}").ToList();
         var types = string.Join(", ", resources.Take(MaxResources)) + (resources.Count > MaxResources ? ", ..." : "");
-        var line =
+        yield return ControlCharacters.Escape(
             $"{TimeFormat.Format(group.LastTimeMs)}  {Subject(group)}: {(group.Truncated ? "at least " : "")}"
-            + $"{Counts(group.Counts)}{(types.Length > 0 ? $" ({types})" : "")}";
-        return group.Restorable > 0 || group.Terminating
-            ? $"{line}\n  To undo: store restore {string.Join(' ', Selection(group, range))}"
-                + $" --at {group.RestoreRevision} --only-deleted"
-                + (group.HasLaterVersions ? $"\n  {LaterVersions}" : "")
-            : line;
-    }
-
-    static IEnumerable<string> Selection(ChangeGroup group, string range)
-    {
-        if (!group.Kubernetes)
-            // The common directory can be wider than the range that the user may read.
-            return group is { Counts.Deleted: 1, Members: [var only] }
-                ? [ShellQuoting.Quote(only.Key)]
-                :
-                [
-                    group.Prefix.Length >= range.Length ? ShellQuoting.Quote(group.Prefix) : ShellQuoting.Quote(range),
-                    "--prefix",
-                ];
-        var selectors = group.Causes.Count <= MaxSelectors ? group.Causes : [];
-        return
-        [
-            ShellQuoting.Quote(group.Prefix),
-            .. group.Namespace.Length > 0 ? ["--namespace", ShellQuoting.Quote(group.Namespace)] : (string[])[],
-            .. selectors.Select(cause => "--resource " + ShellQuoting.Quote($"{cause.Resource}/{cause.Name}")),
-        ];
+                + $"{Counts(group.Counts)}{(types.Length > 0 ? $" ({types})" : "")}"
+        );
+        if (group.Restorable == 0 && !group.Terminating)
+            yield break;
+        if (RestoreSelection.Undoing(group, run.Keys) is not { } selection)
+            yield break;
+        yield return $"  To undo: {run.Commands.Restore(selection)}";
+        if (group.HasLaterVersions)
+            yield return "  That revision lacks the last versions of some keys. To list them, run:"
+                + $" {run.Commands.History(selection.Keys, "--deleted")}";
     }
 
     static string Subject(ChangeGroup group) =>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Store.Cli.Options;
 using Store.Cli.Output;
+using Store.Client;
 using Store.Protocol.History;
 
 namespace Store.Cli.Keys;
@@ -104,7 +105,7 @@ static class ChangesCommand
             {
                 if (change.Position.Revision != revision)
                 {
-                    WriteOmitted(run.Out, revision, inRevision);
+                    WriteOmitted(run, revision, inRevision);
                     revision = change.Position.Revision;
                     inRevision = 0;
                 }
@@ -115,11 +116,13 @@ static class ChangesCommand
             if (response.Gap is { } gap)
                 await run.Error.WriteLineAsync($"The changes of revisions {gap.First} to {gap.Last} are in no backup.");
             if (response.HistoryStart.Length > 0)
-                await run.Error.WriteLineAsync($"Older changes are not available, because {response.HistoryStart}");
+                await run.Error.WriteLineAsync(
+                    $"Older changes are not available, because {UntrustedText.Line(response.HistoryStart)}"
+                );
             if (response.More)
                 await run.Out.WriteLineAsync($"More changes exist. Use --limit {2 * total} to list more.");
         }
-        WriteOmitted(run.Out, revision, inRevision);
+        WriteOmitted(run, revision, inRevision);
         if (total == 0)
             await run.Out.WriteLineAsync(
                 "No changes found in the available history."
@@ -138,12 +141,12 @@ static class ChangesCommand
         return 0;
     }
 
-    static void WriteOmitted(TextWriter output, long revision, int changes)
+    static void WriteOmitted(HistoryInvocation run, long revision, int changes)
     {
         if (changes - LinesPerRevision is > 0 and var omitted)
-            output.WriteLine(
-                $"  ... and {omitted} more in revision {revision}; to undo the whole revision, run 'store revert"
-                    + $" {revision}'"
+            run.Out.WriteLine(
+                $"  ... and {omitted} more in revision {revision}; to undo the whole revision, run:"
+                    + $" {run.Commands.Revert(revision)}"
             );
     }
 }

@@ -81,12 +81,12 @@ static class DiffCommand
         // On a new store, the example from the help text selects a start time earlier than the first write.
         if (StartsBeforeFirstWrite(first!))
             await output.WriteLineAsync(
-                $"To see keys that were created and then deleted during this period, run 'store history {run.Keys.Name}"
-                    + $" --deleted'."
+                "To see keys that were created and then deleted during this period, run:"
+                    + $" {run.Commands.History(run.Keys, "--deleted")}"
             );
         if (lacksTimes && first!.From.Source == Source.Backup)
             await output.WriteLineAsync(
-                $"Some timestamps are shown as '?'. To look them up, run 'store history {run.Keys.Name}'."
+                $"Some timestamps are shown as '?'. To look them up, run: {run.Commands.History(run.Keys)}"
             );
         return 0;
     }
@@ -103,7 +103,7 @@ static class DiffCommand
             ? "before the first write"
             : $"revision {TimeFormat.Format(first.From)}";
         var to = request.To is null ? $"{first.To.Revision} (now)" : TimeFormat.Format(first.To);
-        return $"{(keys.Name.Length == 0 ? "all keys" : keys.Name)}  {from} -> {to}";
+        return $"{(keys.Name.Length == 0 ? "all keys" : ChangeFormat.Key(keys.Bytes))}  {from} -> {to}";
     }
 
     static bool StartsBeforeFirstWrite(DifferenceResponse first) =>

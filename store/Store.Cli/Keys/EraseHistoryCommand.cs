@@ -5,6 +5,7 @@ using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Links;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
 using Store.Protocol;
 
 namespace Store.Cli.Keys;
@@ -48,10 +49,12 @@ static class EraseHistoryCommand
         var status = await new LinkClient(run, tenant: "").EraseHistoryAsync(revision);
         // Next to a shadow, etcdctl usually connects to etcd, which a defragmentation would stall.
         var isShadow = status.Cluster is { Link.IsShadow: true };
-        var members = isShadow ? $"--endpoints {run.Connection.Member.Options.Endpoint.OriginalString}" : "--cluster";
+        var defragment = isShadow
+            ? SuggestedCommands.Etcdctl(run.Parsed, run.Connection.Member.Options.Endpoint.OriginalString, "defrag")
+            : SuggestedCommands.Etcdctl(run.Parsed, endpoint: null, "defrag", "--cluster");
         return run.Report(
             status,
-            $"Erased the {history}. To remove it from the database files, run 'etcdctl defrag {members}'.",
+            $"Erased the {history}. To remove it from the database files, run: {defragment}",
             isShadow
                 ? "etcd keeps its own history until it is compacted and defragmented."
                 : "Defragment each standby too, once it has caught up.",

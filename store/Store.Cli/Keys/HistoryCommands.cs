@@ -3,6 +3,7 @@ using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
 using Store.Client;
+using Store.Client.Times;
 using Store.Protocol;
 
 namespace Store.Cli.Keys;
@@ -16,6 +17,7 @@ public static class HistoryCommands
         or from backups if a backup agent (store agent) is connected to the member.
         A KEY that ends in / selects all keys with that prefix.
         Binary keys are printed and accepted in hex, such as 0x00FF. So are text keys that look like hex.
+        Suggested commands also use hex for a key that starts with a dash, and for a single key that ends in /.
         """;
 
     public static readonly Option<bool> Prefix = new("--prefix") { Description = "Select all keys with this prefix." };
@@ -59,14 +61,16 @@ public static class HistoryCommands
     /// <summary>Returns the command's only argument, or an empty string.</summary>
     static string NameOf(ParseResult parsed, Command command, Option? when)
     {
-        PointInTimeSyntax.RejectSplitTime([.. parsed.Tokens.Select(token => token.Value)]);
         var first = parsed.GetValue((Argument<string>)command.Arguments[0]) ?? "";
+        // .NET replaces the bytes of an argument that are not UTF-8, so the command would select another key.
+        if (first.Contains('\uFFFD'))
+            throw new ConfigurationException("the key is not valid UTF-8; specify its bytes in hex, such as 0x00FF");
         if (parsed.UnmatchedTokens is not [var second, ..])
             return first;
         throw new ConfigurationException(
             when is null
-                ? $"specify only one revision at a time: run 'store revert {first}', and then 'store revert {second}'"
-            : PointInTimeSyntax.IsValid(second) ? $"did you mean {when.Name} {second}?"
+                ? $"expected one revision but got '{first}' and '{second}'; revert one at a time, the latest first"
+            : PointInTimeSyntax.Matches(second) ? $"did you mean {ShellWords.Flag(when.Name, second)}?"
             : $"expected one key but got '{first}' and '{second}'; specify one key, or a common prefix with --prefix"
         );
     }

@@ -1,8 +1,9 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Cli.Connections;
-using Store.Cli.Output;
+using Store.Cli.Suggestions;
 using Store.Client;
+using Store.Client.Times;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
 
@@ -26,11 +27,12 @@ static class KeySuggestions
             if (keys.IsSingleKey && await RecentKeysAsync(run, keys.Key) is { Count: > 0 } found)
                 return SuggestPrefix(keys, found);
             if (OtherEncoding(keys) is { } other && await RecentKeysAsync(run, other) is { Count: > 0 })
-                return $" Did you mean {ChangeFormat.Key(other)}?";
-            if (name is [not '/', ..] && (await RecentKeysAsync(run, ByteString.CopyFromUtf8("/" + name))).Count > 0)
-                return $" Did you mean /{name}?";
-            return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.IsValid(name)
-                ? $" Did you mean {missingOption} {name}?"
+                return Instead(keys, other);
+            var absolute = ByteString.CopyFrom([(byte)'/', .. keys.Bytes.Span]);
+            if (name is [not '/', ..] && (await RecentKeysAsync(run, absolute)).Count > 0)
+                return Instead(keys, absolute);
+            return missingOption is not null && keys.IsSingleKey && PointInTimeSyntax.Matches(name)
+                ? $" Did you mean {ShellWords.Flag(missingOption, name)}?"
                 : await SuggestTenantAsync(run);
         }
         catch (Exception exception) when (exception is ClientException or RpcException)
@@ -80,13 +82,17 @@ static class KeySuggestions
         return other == keys.Key ? null : other;
     }
 
+    /// <summary>Suggests another key for a single key, and another prefix for a prefix.</summary>
+    static string Instead(KeySelection keys, ByteString other) =>
+        $" Did you mean {SuggestedCommands.Select(keys.IsSingleKey ? KeySelection.Of(other) : KeySelection.OfPrefix(other))}?";
+
     static string SuggestPrefix(KeySelection keys, Dictionary<ByteString, ChangeKind> found)
     {
         if (found.ContainsKey(keys.Key))
             return "";
-        var directory = ByteString.CopyFromUtf8(keys.Name + "/");
+        var directory = ByteString.CopyFrom([.. keys.Bytes.Span, (byte)'/']);
         if (found.Keys.Any(key => key.Span.StartsWith(directory.Span)))
-            return $" Keys exist under this prefix. Did you mean {keys.Name}/?";
+            return " Keys exist under this prefix." + Instead(keys with { HasPrefixFlag = true }, directory);
         var deleted = found.Values.Count(kind => kind == ChangeKind.Deleted);
         var (count, noun) = deleted > 0 ? (deleted, "deleted key") : (found.Count, "key");
         return count == 1

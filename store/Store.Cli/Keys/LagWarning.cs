@@ -19,7 +19,8 @@ static class LagWarning
         var (self, source) = standby.IsShadow ? ("shadow", "etcd") : ("standby", "the primary");
         var since = TimeFormat.Format(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - standby.LagMs);
         await run.Error.WriteLineAsync(
-            $"Warning: this {self} may lack what was written to {source} since {since}; see 'store standby status'."
+            $"Warning: this {self} may lack what was written to {source} since {since}; see:"
+                + $" {run.Commands.Cluster("standby", "status")}"
         );
     }
 

@@ -108,7 +108,7 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
                     + $" {ControlCharacters.Escape(string.Join(", ", types))}."
             );
         foreach (var warning in plan.Warnings)
-            text.WriteLine($"Warning: {warning}");
+            text.WriteLine($"Warning: {ControlCharacters.Escape(warning)}");
     }
 
     void Print(PlannedObject planned, string status, IReadOnlyList<string> notes) =>
@@ -121,7 +121,7 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
                     ["notes"] = new JsonArray([.. notes.Select(note => JsonValue.Create(note))]),
                 }.ToJsonString()
                 : $"  {status.PadRight(LabelWidth)}{ObjectText.Title(planned.Key)}"
-                    + (notes.Count > 0 ? $"  ({string.Join("; ", notes)})" : "")
+                    + (notes.Count > 0 ? $"  ({ControlCharacters.Escape(string.Join("; ", notes))})" : "")
         );
 
     static string Label(ObjectAction action) => action.ToString().ToLowerInvariant();

@@ -44,7 +44,7 @@ sealed class PlanSummary(RestoreTotals totals, IReadOnlyList<Change> kept, PlanP
     /// Describes the keys that the plan leaves unchanged because a later revision deleted them. Each message includes
     /// the command that undoes the deletion.
     /// </summary>
-    public IEnumerable<string> DescribeLaterDeletions() =>
+    public IEnumerable<string> DescribeLaterDeletions(Func<long, string> revertCommand) =>
         kept.Where(key => key is { Kind: ChangeKind.Deleted, Position: not null })
             .CountBy(key => key.Position.Revision)
             .OrderByDescending(deletion => deletion.Value)
@@ -52,7 +52,7 @@ sealed class PlanSummary(RestoreTotals totals, IReadOnlyList<Change> kept, PlanP
             .Select(deletion =>
                 (kept.Count < totals.Kept ? "At least " : "")
                 + $"{Count(deletion.Value, "of these keys was", "of these keys were")} deleted again in revision"
-                + $" {deletion.Key}; to undo that deletion, run 'store revert {deletion.Key}'"
+                + $" {deletion.Key}; to undo that revision, run: {revertCommand(deletion.Key)}"
             );
 
     static string Count(long count, string singular, string plural) => $"{count} {(count == 1 ? singular : plural)}";

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
@@ -29,6 +30,12 @@ static class RestoreKeysCommand
         {HistoryCommands.SyntaxHelp}
         """;
 
+    internal static readonly Option<string> As = new("--as")
+    {
+        HelpName = "USER",
+        Description = "Write namespaced objects as this Kubernetes user.",
+    };
+
     static readonly Option<string> At = Vocabulary.At(
             "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
         ),
@@ -38,7 +45,7 @@ static class RestoreKeysCommand
                 HelpName = "NAME",
                 Description = "Restore this Kubernetes namespace and its objects.",
             },
-        As = new("--as") { HelpName = "USER", Description = "Write namespaced objects as this Kubernetes user." },
+        Until = Vocabulary.Until("With --only-deleted, skip the keys that were deleted after this point in time."),
         Timeout =
             new("--timeout")
             {
@@ -53,6 +60,8 @@ static class RestoreKeysCommand
     };
 
     static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Leave existing keys unchanged." },
+        Shallow =
+            new("--shallow") { Description = "With --only-deleted, skip the keys that have a / after the prefix." },
         NoDependents =
             new("--no-dependents") { Description = "Skip the objects that were deleted along with the selected ones." },
         DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." };
@@ -74,7 +83,9 @@ static class RestoreKeysCommand
         {
             new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne },
             At,
+            Until,
             OnlyDeleted,
+            Shallow,
             DeleteNew,
             RestoreWorkflow.DryRun,
             Vocabulary.Yes,
@@ -86,10 +97,13 @@ static class RestoreKeysCommand
         return command.WithAction(RunAsync, At);
     }
 
-    static Task<int> RunAsync(HistoryInvocation run)
+    static async Task<int> RunAsync(HistoryInvocation run)
     {
         if (run.Has(OnlyDeleted) && run.Has(DeleteNew))
             throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
+        if (Array.Find<Option>([Until, Shallow], run.Parsed.IsSpecified) is { } filter)
+            if (!run.Has(OnlyDeleted) || !run.Parsed.IsSpecified(At))
+                throw new ConfigurationException($"{filter.Name} requires --at and --only-deleted");
         var objectOption = Array.Find(ObjectOptions, option => run.Parsed.GetResult(option) is { Implicit: false });
         if (objectOption is not null && run.Has(RestoreWorkflow.Raw))
             throw new ConfigurationException(
@@ -106,18 +120,24 @@ static class RestoreKeysCommand
             && run.Keys.IsSingleKey
             && !run.Has(RestoreWorkflow.Raw)
             && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
+        var at = run.GetPointInTime(At);
+        var until = run.GetPointInTime(Until);
+        HashSet<ByteString>? selected = null;
+        if (at is not null && (until is not null || run.Has(Shallow)))
+            (selected, at) = await DeletedKeysRestore.FindAsync(run, at, until, run.Has(Shallow));
         return objectOption is not null || undoesDeletion
-            ? RestoreObjectsAsync(run, run.GetPointInTime(At))
-            : RestoreKeysAsync(run);
+            ? await RestoreObjectsAsync(run, at, selected)
+            : await RestoreKeysAsync(run, at, selected);
     }
 
-    static Task<int> RestoreKeysAsync(HistoryInvocation run)
+    /// <param name="selected">The only keys to restore, or <c>null</c> for all keys in the range.</param>
+    static Task<int> RestoreKeysAsync(HistoryInvocation run, PointInTime? at, HashSet<ByteString>? selected)
     {
         var request = new RestoreRequest
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            To = run.GetPointInTime(At)
+            To = at
                 ?? throw new ConfigurationException(
                     "--at is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)."
                         + " To undo a deletion in Kubernetes, use --namespace or --resource"
@@ -126,13 +146,21 @@ static class RestoreKeysCommand
             DeleteNew = run.Has(DeleteNew),
             Raw = run.Has(RestoreWorkflow.Raw),
         };
+        if (selected is not null)
+        {
+            var restore = new DeletedKeysRestore(run.Connection, request, selected);
+            return new RestoreWorkflow(run, restoresAll: false, restore.SendAsync)
+            {
+                CountRevisions = () => restore.Revisions,
+            }.RunAsync(_ => RestoreObjectsAsync(run, at, selected));
+        }
         return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
         {
             request.DryRun = step == RestoreStep.Plan;
             request.CheckOnly = step == RestoreStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RestoreAsync(request);
-        }).RunAsync(_ => RestoreObjectsAsync(run, request.To), () => FirstObjectAsync(run));
+        }).RunAsync(_ => RestoreObjectsAsync(run, request.To, selected: null), () => FirstObjectAsync(run));
     }
 
     static async Task<KubernetesKey?> FirstObjectAsync(HistoryInvocation run)
@@ -151,15 +179,18 @@ static class RestoreKeysCommand
         return first.Kvs is [var stored] ? KubernetesKey.Of(stored.Key.Span, stored.Value.Span) : null;
     }
 
-    static Task<int> RestoreObjectsAsync(HistoryInvocation run, PointInTime? to)
+    static Task<int> RestoreObjectsAsync(HistoryInvocation run, PointInTime? to, HashSet<ByteString>? selected)
     {
         if (run.Has(DeleteNew))
             throw new ConfigurationException("--delete-new does not apply to Kubernetes objects; use kubectl delete");
+        if (selected is { Count: 0 })
+            throw new ConfigurationException("no selected key was deleted in that period");
+        IEnumerable<ByteString> keys = selected ?? (run.Keys.IsSingleKey ? [run.Keys.Bytes] : []);
         var request = new ObjectRestoreRequest
         {
             To = to,
-            Keys = run.Keys.IsSingleKey ? [run.Keys.Name] : [],
-            KeyPrefix = run.Keys.IsSingleKey ? "" : run.Keys.Name,
+            Keys = [.. keys.Select(key => key.ToStringUtf8())],
+            KeyPrefix = run.Keys.IsSingleKey ? "" : run.Keys.Bytes.ToStringUtf8(),
             Namespace = run.Parsed.GetValue(Namespace),
             Resources = run.Parsed.GetValue(Resources) ?? [],
             OnlyDeleted = run.Has(OnlyDeleted),

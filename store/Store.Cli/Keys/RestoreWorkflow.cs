@@ -2,6 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using Store.Cli.Options;
 using Store.Cli.Output;
+using Store.Cli.Suggestions;
 using Store.Client;
 using Store.History.Kubernetes;
 using Store.Protocol.History;
@@ -38,6 +39,9 @@ sealed class RestoreWorkflow(
     readonly bool isJson = run.IsJson,
         isDryRun = run.Has(DryRun),
         isConfirmed = run.Has(Vocabulary.Yes);
+
+    /// <summary>Returns the number of revisions that the latest plan needs.</summary>
+    public Func<int> CountRevisions { get; init; } = () => 1;
 
     /// <param name="onObject">Takes over if the plan contains a Kubernetes object and --raw is not set.</param>
     /// <param name="findSelected">
@@ -116,19 +120,32 @@ sealed class RestoreWorkflow(
         var summary = new PlanSummary(plan.Totals, plan.Kept, listsKeys ? null : plan.Printer);
         var suggestion = plan.IsEmpty && plan.Totals.Kept == 0 ? await KeySuggestions.FindAsync(run) : "";
         await run.Out.WriteLineAsync(summary.Format(suggestsDeleteNew: restoresAll) + suggestion);
-        foreach (var line in summary.DescribeLaterDeletions())
+        foreach (var line in summary.DescribeLaterDeletions(RevertCommandOf))
             await run.Out.WriteLineAsync(line);
         if (listsKeys && restoresAll && plan is { Totals.Recreated: > 0, Overwrites: true })
             await run.Out.WriteLineAsync(
                 plan.Printer.SingleDeletionRevision is { } revision
-                    ? $"To undo only the deletion: store revert {revision}"
+                    ? $"To undo only the deletion: {run.Commands.Restore(DeletionAt(revision))}"
                     : "To restore only deleted keys, add --only-deleted"
             );
     }
 
+    /// <summary>Reverting the revision would also undo its changes outside the selected keys.</summary>
+    RestoreSelection DeletionAt(long revision) =>
+        new(run.Keys)
+        {
+            At = revision - 1,
+            Until = revision,
+            OnlyDeleted = true,
+            Raw = run.Has(Raw),
+        };
+
+    string RevertCommandOf(long revision) => run.Commands.Revert(revision, run.Has(Raw));
+
     bool Confirm()
     {
-        if (run.Confirm("Apply these changes as one revision?"))
+        var revisions = CountRevisions();
+        if (run.Confirm($"Apply these changes as {(revisions == 1 ? "one revision" : $"{revisions} revisions")}?"))
             return true;
         run.Out.WriteLine("Nothing was written.");
         return false;
@@ -161,7 +178,7 @@ sealed class RestoreWorkflow(
     /// Describes the result of a restore. A large restore from backups is written in several revisions, so it can fail
     /// partway through.
     /// </summary>
-    static string Describe(RestoreResponse result)
+    string Describe(RestoreResponse result)
     {
         if (result.Revisions.Count == 0)
             return "Another client has already made these changes. Nothing was written.";
@@ -169,8 +186,8 @@ sealed class RestoreWorkflow(
         var last = result.Header.Revision;
         return result.Revisions.Count > 1
             ? $"{partial}Wrote revisions {Ranges(result.Revisions)}. To undo, revert each revision, starting with:"
-                + $" store revert {last}"
-            : $"{partial}Wrote revision {last}. To undo: store revert {last}";
+                + $" {RevertCommandOf(last)}"
+            : $"{partial}Wrote revision {last}. To undo: {RevertCommandOf(last)}";
     }
 
     /// <summary>Formats ascending revisions as "12 to 14, 16".</summary>

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Store.Cli.KubernetesRestore;
+using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Protocol;
 using Store.Protocol.History;
@@ -48,15 +48,15 @@ static class RevertCommand
             request.CheckOnly = step == RestoreStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RevertAsync(request);
-        }).RunAsync(found => throw BypassesApiServer(revision, found));
+        }).RunAsync(found => throw BypassesApiServer(run, revision, found));
     }
 
-    static ConfigurationException BypassesApiServer(long revision, KubernetesKey? found)
+    static ConfigurationException BypassesApiServer(HistoryInvocation run, long revision, KubernetesKey? found)
     {
-        var key = found is null ? "KEY" : ShellQuoting.Quote(ObjectHistory.BytesOf(found));
+        var keys = found is null ? new("KEY", HasPrefixFlag: false) : KeySelection.Of(found);
         return new(
-            $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; run 'store"
-                + $" restore {key} --at {revision - 1}' instead"
+            $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; instead,"
+                + $" run: {run.Commands.Restore(new(keys) { At = revision - 1 })}"
         );
     }
 }

@@ -64,11 +64,9 @@ static class ShowCommand
             await run.Error.WriteLineAsync("Secret data is masked. To print it, add --reveal.");
         if (found)
             return 0;
-        var name = run.Keys.Name;
-        var suggestion = await KeySuggestions.FindAsync(run);
         throw new ConfigurationException(
-            $"'{name}' did not exist at that point in time; to list its changes, run 'store history"
-                + $" {name}'{(suggestion.Length > 0 ? "." : "")}{suggestion}"
+            $"'{ChangeFormat.Key(run.Keys.Bytes)}' did not exist at that point in time."
+                + $"{await KeySuggestions.FindAsync(run)} To list its changes, run: {run.Commands.History(run.Keys)}"
         );
     }
 

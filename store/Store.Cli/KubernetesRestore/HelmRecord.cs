@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Store.Cli.Suggestions;
 using Store.History.Kubernetes;
 using Store.State.History;
 
@@ -13,8 +14,8 @@ namespace Store.Cli.KubernetesRestore;
 sealed partial record HelmRecord(string Namespace, string Release, int Revision)
 {
     /// <summary>The records form a log, which would have two deployed revisions if an old one were replaced.</summary>
-    public string RollbackAdvice =>
-        $"only Helm changes its history; to make it match, run: helm rollback {Release} {Revision} -n {Namespace}";
+    public string RollbackAdvice(SuggestedCommands commands) =>
+        $"only Helm changes its history; to make it match, run: {commands.HelmRollback(Release, Revision, Namespace)}";
 
     /// <summary>Returns <c>null</c> for any other object.</summary>
     public static HelmRecord? Of(KubernetesKey key) =>
@@ -35,7 +36,7 @@ sealed partial record HelmRecord(string Namespace, string Release, int Revision)
         Of(key) is not null && resource.Text("metadata", "labels", "status") == "uninstalling";
 
     [GeneratedRegex(
-        @"^sh\.helm\.release\.v1\.(?<release>[a-z0-9.-]+)\.v(?<revision>[0-9]{1,9})\z",
+        @"^sh\.helm\.release\.v1\.(?<release>[a-z0-9][a-z0-9.-]*)\.v(?<revision>[0-9]{1,9})\z",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 10_000
     )]

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
+using Store.Cli.Suggestions;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.State.History;
@@ -18,6 +20,7 @@ sealed class ObjectPlanner(
     EncryptedValues encrypted,
     long revision,
     ObjectRestoreRequest request,
+    SuggestedCommands commands,
     CancellationToken cancellation
 )
 {
@@ -192,7 +195,7 @@ sealed class ObjectPlanner(
         var isProtected = key.Resource.Directory == VolumeBindings.Volumes;
         if (differs && !isProtected && (!KeepsExisting(versions) || IsPlaceholder(key, current)))
             return HelmRecord.Of(key) is { } record
-                ? new(key, ObjectAction.Skip, [record.RollbackAdvice])
+                ? new(key, ObjectAction.Skip, [record.RollbackAdvice(commands)])
                 : new(key, ObjectAction.Replace, []);
         return Ownership.IsUnfinished(current) ? new(key, ObjectAction.Finish, [])
             : differs && resource is not null ? new(key, ObjectAction.Exists, ["differs, and is left unchanged"])
@@ -253,10 +256,9 @@ sealed class ObjectPlanner(
         static bool IsMissing(ByteString? value) => value is null || ObjectHistory.IsTerminating(value);
     }
 
-    PlannedObject Unrestorable(KubernetesKey key, string reason) =>
-        new(
-            key,
-            ObjectAction.Unrestorable,
-            [$"{reason}; to bypass the API server: store restore {ShellQuoting.Quote($"{key}")} --at {revision} --raw"]
-        );
+    PlannedObject Unrestorable(KubernetesKey key, string reason)
+    {
+        var command = commands.Restore(new(KeySelection.Of(key)) { At = revision, Raw = true });
+        return new(key, ObjectAction.Unrestorable, [$"{reason}; to bypass the API server: {command}"]);
+    }
 }

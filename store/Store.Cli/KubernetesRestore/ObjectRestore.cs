@@ -75,7 +75,15 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         var selected = await selection.ReadAsync(request.To, requiresMatches: !isCorrection);
         var revision = selected.To.Revision;
         var dependents = new Dependents(history, encrypted, revision);
-        var planner = new ObjectPlanner(history, server, encrypted, revision, request, cancellation);
+        var planner = new ObjectPlanner(
+            history,
+            server,
+            encrypted,
+            revision,
+            request,
+            connection.Commands,
+            cancellation
+        );
         var objects = await planner.PlanAsync([.. selected.Objects, .. await dependents.FindAsync(selected)]);
         List<string> warnings = [.. Warnings(request, selected, objects)];
         if (await LaterDeletionsAsync(history, objects, revision) is { } later)
@@ -140,11 +148,7 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         return $"{string.Join(", ", titles)}{(keys.Count > listed ? $" and {keys.Count - listed} more" : "")}";
     }
 
-    static IEnumerable<string> Warnings(
-        ObjectRestoreRequest request,
-        SelectedObjects selected,
-        List<PlannedObject> objects
-    )
+    IEnumerable<string> Warnings(ObjectRestoreRequest request, SelectedObjects selected, List<PlannedObject> objects)
     {
         var writes = objects.Where(planned => planned.IsWrite).ToList();
         if (writes.Where(planned => planned.DropsVolume).Select(planned => planned.Key).ToList() is [_, ..] claims)
@@ -154,7 +158,8 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
             request.To is null
             && objects.TrueForAll(planned => planned.Action is >= ObjectAction.Exists and <= ObjectAction.Omit)
         )
-            yield return "This deletion has already been undone. For others, run 'store history --summary --deleted'.";
+            yield return "This deletion has already been undone. For others, run:"
+                + $" {connection.Commands.History(keys: null, "--summary", "--deleted")}";
         if (request.User is null && writes.Exists(planned => ObjectText.IsBinding(planned.Key)))
             yield return "Restored role bindings grant access again, even if it was revoked on purpose. Review them.";
         if (writes.Exists(planned => planned.Restored is { } value && KubernetesObject.IsEncrypted(value)))

@@ -111,7 +111,7 @@ sealed class ObjectSelection(
         )
             throw new ConfigurationException(
                 $"revision {revision} has no {alternative}; check the names and the point in time. To list the"
-                    + " deletions, run 'store history --summary --deleted'"
+                    + $" deletions, run: {connection.Commands.History(keys: null, "--summary", "--deleted")}"
             );
     }
 
@@ -154,7 +154,8 @@ sealed class ObjectSelection(
         if (deletion is null)
             throw new ConfigurationException(
                 $"the recent history contains no deletion of {name}; check the name, or specify a point in time with"
-                    + $" --at. To search older backups, run: store history {ShellQuoting.Quote($"{key}")} --since 30d"
+                    + " --at. To search older backups, run:"
+                    + $" {connection.Commands.History(KeySelection.Of(key), "--since 30d")}"
             );
         // Decrypting a terminating container would show it to the controller that empties containers.
         return key.Resource.IsContainer && KubernetesObject.IsEncrypted(deletion.Before.Value)

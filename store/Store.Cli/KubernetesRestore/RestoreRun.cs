@@ -95,8 +95,8 @@ sealed class RestoreRun(
         if (planned.IsCreation)
             restored = await BeforeUninstallAsync(restored);
         if (await WasLosingDependentsAsync(planned, restored))
-            return "its deletion had already begun at this revision, so its dependents would be missing; run: store"
-                + $" restore {ShellQuoting.Quote($"{planned.Key}")}";
+            return "its deletion had already begun at this revision, so its dependents would be missing; run:"
+                + $" {connection.Commands.Restore(new(KeySelection.Of(planned.Key)))}";
         if (planned.IsCreation || planned.Action == ObjectAction.Replace)
         {
             var outcome = planned.IsCreation

@@ -48,6 +48,13 @@ public static class ConsoleCommand
         {
             User = await UserAsync(connection),
             Endpoint = member.Options.Endpoint.OriginalString,
+            Target = new()
+            {
+                Program = connection.Commands.Program,
+                Connection = connection.Commands.Connection,
+                Keyspace = connection.Commands.Keyspace,
+                Kubernetes = connection.Commands.Kubernetes,
+            },
         };
         using var api = OpenApiServer(parsed, info);
         using var browser = new BrowserLauncher();

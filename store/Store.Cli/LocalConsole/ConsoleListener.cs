@@ -78,6 +78,8 @@ sealed class ConsoleListener(MemberForwarder member, RestoreRoutes restores, Pro
         var route = router.Route(request.Method, request.Path.Value ?? "", name => request.Headers[name].ToString());
         if (route is ConsoleRoute.Page page && pages.TryGetValue(page.Path, out var servePage))
             return servePage(exchange.Http);
+        if (route is ConsoleRoute.Page syntax && SyntaxRoute.Route.Matches(syntax.Path))
+            return SyntaxRoute.Route.Handler(exchange.Http);
         exchange.Http.Response.Headers.XContentTypeOptions = "nosniff";
         exchange.Http.Response.Headers.CacheControl = "no-store";
         return route switch

@@ -9,6 +9,9 @@ namespace Store.Cli.Options;
 /// </summary>
 public static class Vocabulary
 {
+    /// <summary>The name of a value that is a point in time.</summary>
+    public const string When = "WHEN";
+
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not prompt for confirmation." };
 
     public static readonly Option<bool> Reveal = Switch(
@@ -50,13 +53,13 @@ public static class Vocabulary
         new("--output", "-o") { HelpName = "FORMAT", Description = description };
 
     /// <summary>The point in time whose state a command reads or restores.</summary>
-    public static Option<string> At(string description) => Value("--at", "WHEN", description);
+    public static Option<string> At(string description) => Value("--at", When, description);
 
     /// <summary>The start of a period.</summary>
-    public static Option<string> Since(string description) => Value("--since", "WHEN", description);
+    public static Option<string> Since(string description) => Value("--since", When, description);
 
     /// <summary>The end of a period.</summary>
-    public static Option<string> Until(string description) => Value("--until", "WHEN", description);
+    public static Option<string> Until(string description) => Value("--until", When, description);
 
     /// <summary>The client URLs of the cluster that data is copied from.</summary>
     public static Option<string> From(string description) => Value("--from", "URLS", description);

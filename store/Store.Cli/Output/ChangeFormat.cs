@@ -57,7 +57,9 @@ static class ChangeFormat
 
     /// <summary>Formats a key so that <see cref="KeySelection.ParseKey"/> parses it back to the same bytes.</summary>
     public static string Key(ByteString key) =>
-        Text(key) is { } text && KeySelection.ParseKey(text) == key ? text : "0x" + Convert.ToHexString(key.Span);
+        Text(key) is { } text && !text.Contains('\uFFFD') && KeySelection.ParseKey(text) == key
+            ? text
+            : KeySelection.Hex(key);
 
     /// <summary>Formats an excerpt of a text value, or the size of a binary value.</summary>
     public static string Value(ByteString value) => AppendValue(new(), value, Text(value), start: 0).ToString();

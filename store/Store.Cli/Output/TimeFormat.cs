@@ -1,5 +1,6 @@
+using Store.Client;
+using Store.Client.Times;
 using Store.Protocol.History;
-using static System.Globalization.CultureInfo;
 
 namespace Store.Cli.Output;
 
@@ -9,16 +10,13 @@ static class TimeFormat
     /// <summary>
     /// Formats a Unix time in milliseconds, omitting the date if it is today. Zero means that the time is unknown.
     /// </summary>
-    public static string Format(long timeMs)
-    {
-        if (timeMs == 0)
-            return "?";
-        var time = DateTimeOffset.FromUnixTimeMilliseconds(timeMs).LocalDateTime;
-        return time.ToString(time.Date == DateTime.Today ? "HH:mm:ss" : "yyyy-MM-dd'T'HH:mm:ss", InvariantCulture);
-    }
+    public static string Format(long timeMs) =>
+        timeMs == 0
+            ? "?"
+            : SystemZone.Current.Format(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), DateTimeOffset.UtcNow);
 
     public static string Format(ResolvedRevision resolved) =>
         resolved.Source == Source.Backup
-            ? $"{resolved.Revision} ({Format(resolved.TimeMs)}, from backup {resolved.Backup})"
+            ? $"{resolved.Revision} ({Format(resolved.TimeMs)}, from backup {UntrustedText.Line(resolved.Backup)})"
             : $"{resolved.Revision} ({Format(resolved.TimeMs)})";
 }

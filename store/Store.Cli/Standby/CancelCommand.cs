@@ -40,7 +40,7 @@ static class CancelCommand
         if (run.Has(Force))
             await run.Error.WriteLineAsync(
                 status.Cluster is not { Link.IsShadow: true }
-                    ? "warning: the primary may still be fenced; check it with 'store standby status'"
+                    ? "warning: the primary may still be fenced; run 'store standby status' there"
                     : "warning: etcd may still be read-only; check it with 'etcdctl alarm list'"
             );
         return run.Report(status, "Canceled the switchover. This cluster remains a standby.");

@@ -65,7 +65,8 @@ static class PromoteCommand
         status = await run.Link.WaitAsync(
             await run.Link.PromoteAsync(request),
             link => link.Link.Intent != LinkIntent.SwitchOver,
-            "the switchover continues; stop it with 'store standby cancel', or add --force if the primary is lost"
+            "the switchover continues; add --force if the primary is lost, or stop it with:"
+                + $" {run.Commands.Cluster("standby", "cancel")}"
         );
         return status.Role == ClusterRole.Primary
             ? run.Report(status, ["This cluster is now the primary.", .. Outcome(status.Epochs)])

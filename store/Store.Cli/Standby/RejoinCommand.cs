@@ -108,6 +108,7 @@ static class RejoinCommand
             count = count + page.Writes.Count;
         }
         return $"Writes after revision {last.CommonRevision} that only this cluster has:"
-            + $" {(last.IncompleteUntil > 0 ? "at least " : "")}{count} (see 'store standby lost-writes').";
+            + $" {(last.IncompleteUntil > 0 ? "at least " : "")}{count}. To list them, run:"
+            + $" {run.Commands.Cluster("standby", "lost-writes")}";
     }
 }

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
 
 namespace Store.Cli.Tenants;
 
@@ -70,7 +71,8 @@ public static class TenantCommands
             StatusCode.Unimplemented => "the endpoint does not support tenants; it appears to be an etcd server",
             StatusCode.PermissionDenied => "permission denied: managing tenants requires the root role",
             StatusCode.NotFound when parsed.GetResult(Name) is not null =>
-                $"tenant '{parsed.GetValue(Name)}' not found; run 'store tenant list' to see all tenants",
+                $"tenant '{parsed.GetValue(Name)}' not found; to see all tenants, run:"
+                    + $" {SuggestedCommands.For(parsed).Cluster("tenant", "list")}",
             _ => null,
         };
 }

@@ -66,8 +66,8 @@ sealed record TenantInvocation(ParseResult Parsed, MemberConnection Connection) 
             );
         if (await FindMoveAsync(tenant) is not null)
             throw new ConfigurationException(
-                $"tenant {name} is moving to this cluster; first run 'store tenant move {name}' with --promote or"
-                    + $" --cancel"
+                $"tenant {name} is moving to this cluster; first add --promote or --cancel to:"
+                    + $" {Commands.Tenant("move", Name)}"
             );
     }
 
@@ -91,8 +91,8 @@ sealed record TenantInvocation(ParseResult Parsed, MemberConnection Connection) 
             {
                 if (DateTime.UtcNow - lastResponse > MaxOutage)
                     throw new ConfigurationException(
-                        $"the member is unavailable, but the operation continues; check it with 'store tenant show"
-                            + $" {Name}'"
+                        "the member is unavailable, but the operation continues; check it with:"
+                            + $" {Commands.Tenant("show", Name)}"
                     );
             }
         }

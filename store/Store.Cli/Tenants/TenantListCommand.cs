@@ -22,7 +22,7 @@ static class TenantListCommand
         if (run.IsJson)
             run.WriteJson(list);
         else if (list.Tenants.Count == 0)
-            await run.Out.WriteLineAsync("No tenants. To create one, run: store tenant create NAME");
+            await run.Out.WriteLineAsync($"No tenants. To create one, run: {run.Commands.Tenant("create", "NAME")}");
         else
         {
             TextTable.Write(run.Out, [Header, .. list.Tenants.Select(Row)]);

@@ -40,7 +40,8 @@ sealed class TenantMoveCommand(TenantInvocation run)
         )
             throw new ConfigurationException(
                 $"the move of tenant {Name} is not running at this site; start it again at the primary with --from, or"
-                    + " if the source no longer has the tenant, serve this copy with 'store tenant unfence'"
+                    + " if the source no longer has the tenant, serve this copy with:"
+                    + $" {run.Commands.Tenant("unfence", run.Name)}"
             );
         if (run.Has(MoveOptions.Cancel))
             return await CancelAsync(status);
@@ -80,7 +81,7 @@ sealed class TenantMoveCommand(TenantInvocation run)
                 status,
                 $"Tenant {Name} has been copied and follows {LinkFormat.Source(link.Link.Source)} (lag:"
                     + $" {LinkFormat.Lag(link)}).{Environment.NewLine}"
-                    + $"To switch over: store tenant move {Name} --promote"
+                    + $"To switch over: {run.Commands.Tenant("move", run.Name, "--promote")}"
             ),
         };
     }

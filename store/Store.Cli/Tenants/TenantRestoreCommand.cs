@@ -114,7 +114,7 @@ static class TenantRestoreCommand
         });
         if (tenant?.Operation is not { } ended || ended.Token != token)
             throw new ConfigurationException(
-                $"another operation has replaced the restore; run 'store tenant show {run.Name}'"
+                $"another operation has replaced the restore; run: {run.Commands.Tenant("show", run.Name)}"
             );
         if (ended.Failure.Length > 0)
             throw new ConfigurationException(
@@ -124,8 +124,8 @@ static class TenantRestoreCommand
             run.WriteJson(new TenantResponse(response) { Tenant = tenant });
         else
             await run.Out.WriteLineAsync(
-                $"Restored at revision {ended.EndRevision}. To undo: store tenant restore {TenantFormat.Name(tenant)}"
-                    + $" --at {ended.StartRevision}"
+                $"Restored at revision {ended.EndRevision}. To undo:"
+                    + $" {run.Commands.Tenant("restore", run.Name, $"--at {ended.StartRevision}")}"
             );
         return 0;
     }

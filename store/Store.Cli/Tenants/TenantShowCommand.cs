@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Store.Cli.KubernetesRestore;
 using Store.Cli.Links;
 using Store.Cli.Output;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Replication;
 using Store.Protocol.Tenants;
@@ -38,7 +38,7 @@ static class TenantShowCommand
             ["Managed by:", ControlCharacters.Escape(tenant.Owner)],
             ["Users:", TenantFormat.Users(tenant)],
             ["Role:", ControlCharacters.Escape(tenant.Role) + (tenant.IsRoleTenant ? " (role tenant)" : "")],
-            ["Prefix for root:", ShellQuoting.Quote(tenant.Prefix)],
+            ["Prefix for root:", ShellWords.Quote(tenant.Prefix.Span)],
             // The history commands accept binary keys only in hex.
             ["Prefix in hex:", tenant.IsRoleTenant ? "" : ChangeFormat.Key(tenant.Prefix)],
             ["Server names:", string.Join(", ", tenant.Endpoint?.ServerNames ?? [])],

@@ -105,7 +105,7 @@ public static class UpgradeCommands
                     .. status.Members.Select(RowOf),
                 ]
             );
-        return run.Report(status, Summarize(status));
+        return run.Report(status, Summarize(run, status));
     }
 
     static async Task<int> FinalizeAsync(Invocation run)
@@ -116,7 +116,7 @@ public static class UpgradeCommands
         // With the newest member's level, a member that was forgotten is an error instead of nothing to do.
         var level = status.Members.Max(member => member.MaxFeatureLevel);
         if (level <= status.FeatureLevel)
-            return run.Report(status, Summarize(status));
+            return run.Report(status, Summarize(run, status));
         await RequestAsync(run, level, dryRun: true);
         if (run.Has(DryRun))
             return run.Report(status, $"The upgrade can be finalized at feature level {level}.");
@@ -135,11 +135,12 @@ public static class UpgradeCommands
                 $"{member.MaxFeatureLevel}",
             ];
 
-    static string Summarize(UpgradeStatus status) =>
+    static string Summarize(Invocation run, UpgradeStatus status) =>
         $"The cluster is at feature level {status.FeatureLevel}. "
         + (
             status.AvailableLevel > status.FeatureLevel
-                ? $"It can be rolled back until 'store upgrade finalize' enables level {status.AvailableLevel}."
+                ? $"It can be rolled back until you enable level {status.AvailableLevel} with:"
+                    + $" {run.Commands.Cluster("upgrade", "finalize")}"
             : status.Members.Any(member => member.MaxFeatureLevel > status.FeatureLevel)
                 ? "Not all members have been upgraded."
             : "There is nothing to finalize."

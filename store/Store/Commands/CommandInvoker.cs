@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Store.Agent;
+using Store.Cli.Invocations;
 using Store.Client;
 using Store.Config;
 using Store.Node.Bootstrap;
@@ -39,7 +40,11 @@ static class CommandInvoker
         foreach (var option in options.Where(option => option.Arity.MaximumNumberOfValues == 1))
             option.AllowMultipleArgumentsPerToken = true;
         var switches = options.Where(option => option.ValueType == typeof(bool)).Select(option => option.Name).ToList();
-        return root.Parse([.. arguments.SelectMany(argument => Normalize(argument, switches))], Syntax);
+        var flags = arguments.TakeWhile(argument => argument != "--").ToList();
+        return root.Parse(
+            [.. flags.SelectMany(flag => Normalize(flag, switches)), .. arguments[flags.Count..]],
+            Syntax
+        );
     }
 
     public static async Task<int> RunAsync(ParseResult parsed)
@@ -53,7 +58,7 @@ static class CommandInvoker
         // arguments are accepted.
         if (parsed.Action is HelpAction)
             parsed.CommandResult.Command.TreatUnmatchedTokensAsErrors = true;
-        else if (SyntaxError(parsed) is { } error)
+        else if ((UserInput.FindSplitTime(parsed) ?? SyntaxError(parsed)) is { } error)
             return Fail(parsed, error);
         try
         {
@@ -86,7 +91,7 @@ static class CommandInvoker
             ["store", var command, ..] => $"store {command}",
             var path => path[0],
         };
-        ProcessExit.Print(message, prefix);
+        ProcessExit.Print(ControlCharacters.Escape(message, kept: "\n\t"), prefix);
         return 1;
     }
 

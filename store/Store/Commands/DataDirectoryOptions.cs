@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Store.Cli.Options;
+using Store.Client;
 using Store.Storage.Data;
 
 namespace Store.Commands;
@@ -35,7 +36,8 @@ static class DataDirectoryOptions
 
     /// <summary>Returns the advice that commands print when they reject a damaged data directory.</summary>
     public static string SalvageAdvice(this InspectedDirectory directory) =>
-        $"if no intact member or backup remains, run: store salvage --data-dir {directory.Path} --output-dir NEW"
+        $"if no intact member or backup remains, run: store salvage"
+        + $" {ShellWords.Flag("--data-dir", directory.Path)} --output-dir NEW"
         + ((directory.QuarantinedLog ?? directory.QuarantinedState) is null ? "" : " --quarantine");
 
     static string? Variable(string name) =>

@@ -16,6 +16,7 @@ using Store.Api.Tenants;
 using Store.Api.Tokens;
 using Store.Api.Upgrades;
 using Store.Api.Watches;
+using Store.Cli.LocalConsole;
 using Store.Config;
 using Store.Debugging;
 using Store.History;
@@ -284,6 +285,7 @@ static class ClientApi
             new(GatewayPaths.Prefix, Endpoints.Web, gateway) { IsPrefix = true },
             new(GatewayPaths.BetaPrefix, Endpoints.Web, gateway) { IsPrefix = true },
             .. ConsolePages.Routes,
+            SyntaxRoute.Route,
         ];
 
     static RequestDelegate WithWebSockets(JsonGateway gateway, IServiceProvider services) =>

@@ -46,5 +46,5 @@ run(async ({ page, audit, click, go, shows }) => {
     const problemsAt = lag => assess({ ...cluster, health: { standby: { lag_ms: lag } } }).problems;
     return [0, 600e3].map(lag => problemsAt(lag).map(({ command = '' }) => command));
   });
-  assert.deepEqual(commands, [[''], ['store standby status']]);
+  assert.deepEqual(commands, [[''], [{ standby_status: true }]]);
 });

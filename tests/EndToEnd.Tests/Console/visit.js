@@ -224,10 +224,24 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, press, sh
   await since(deletion.revision - 1);
   await click('Restore object');
   await shows(`store restore '/registry/configmaps/shop/$(id) it'\\''s' --at ${deletion.revision - 1}`);
+  await shows(`--at ${deletion.revision - 1} --endpoints ${store} --user root`);
   await click('Copy');
   await shows('Copied');
   await audit('command');
   await click('Close');
+
+  // Times are read by the parser of the command line, in the browser's time zone.
+  await since('25:61');
+  await shows('the hour must be from 0 to 23');
+  await page.emulateTimezone('Asia/Kolkata');
+  await since('2099-01-09 13:41:17');
+  await shows('2099-01-09 08:11:17Z is in the future');
+  await page.emulateTimezone('America/New_York');
+  const november = new Date(Date.UTC(new Date().getFullYear() - 1, 10, 1));
+  const firstSunday = `${november.getUTCFullYear()}-11-0${1 + ((7 - november.getUTCDay()) % 7)}`;
+  await since(`${firstSunday} 01:30`);
+  await shows(`${firstSunday}T01:30:00-04:00 or ${firstSunday}T01:30:00-05:00`);
+  await page.emulateTimezone();
 
   // Secret data reaches the browser only after the user reveals it.
   const pin = base64('top secret');

@@ -11,6 +11,8 @@ public sealed class CommandLineTests
     [InlineData("48212", null, 48212L)]
     [InlineData("2026-11-27T20:34:00Z", "2026-11-27T20:34:00Z", null)]
     [InlineData("2026-11-27T21:34:00.250+01:00", "2026-11-27T20:34:00.25Z", null)]
+    [InlineData("2026-11-27 20:34:00.000000001 +0000 UTC", "2026-11-27T20:34:00Z", null)]
+    [InlineData("20261127T203400Z", "2026-11-27T20:34:00Z", null)]
     public void A_recovery_point_is_a_revision_or_a_time_in_UTC(string text, string? time, long? revision) =>
         Assert.Equal(new RecoveryPoint(time, revision), ParseAt(text));
 
@@ -25,8 +27,28 @@ public sealed class CommandLineTests
     [Theory]
     [InlineData("restore-cluster orders --at yesterday")]
     [InlineData("restore-tenant shop --at 9999999d")]
+    [InlineData("restore-cluster orders --at 25:61")]
     [InlineData("status orders -o yaml")]
     public void An_invalid_value_is_rejected(string line) => Assert.Single(Cli.Plugin.Parse(line.Split(' ')).Errors);
+
+    [Fact]
+    public void A_suggested_command_has_the_same_context_and_namespace_but_no_secret()
+    {
+        var parsed = Cli.Plugin.Parse([
+            "status",
+            "orders",
+            "-n",
+            "shop",
+            "--context",
+            "it's east",
+            "--token",
+            "secret",
+        ]);
+        Assert.Equal(
+            @"kubectl storecluster resume orders --namespace=shop '--context=it'\''s east'",
+            new Cli.Commands.Invocation(parsed, CancellationToken.None).Kubectl.Suggest("resume", "orders")
+        );
+    }
 
     [Fact]
     public void The_help_lists_every_command_under_a_task()

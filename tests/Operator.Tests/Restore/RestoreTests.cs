@@ -63,6 +63,16 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A_time_with_nanoseconds_is_shortened_for_the_first_release_of_the_store()
+    {
+        var restore = From() with { Time = "2026-11-27T20:34:00.123456789-01:00" };
+        Assert.Contains(
+            "--at=2026-11-27T20:34:00.1234567-01:00",
+            Set(BootstrapMode.Seed(Seed, World.Namespace), restore).Spec.Template.Spec.InitContainers[0].Args
+        );
+    }
+
+    [Fact]
     public void The_bootstrap_source_is_recorded_with_the_token_and_cannot_be_changed()
     {
         var world = new World().Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } });

@@ -67,7 +67,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
                 - /c/b  \?  \?   two
                 \+ /c/c  7  \S+   three
                 \+ /c/d  8  \S+   four
-                .*\?.*store history /c/'\.
+                .*\?.*store history /c/ --endpoints .*
                 $
                 """,
                 await RunAsync("diff", "/c/", "--since=4")
@@ -80,7 +80,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
             Assert.Equal("two\n", await RunAsync("show", "/c/b", "--at=4"));
 
             Assert.Matches(
-                "^.*revision 5 .*\nRestores 1 \\(/c/.\\)\\.\n.*revision 9\\..*store revert 9\n$",
+                "^.*revision 5 .*\nRestores 1 \\(/c/.\\)\\.\n.*revision 9\\..*store revert 9 .*\n$",
                 await RunAsync("revert", "6", "--yes")
             );
             Assert.Equal("/c/a=ONE /c/b=two /c/c=three /c/d=four", await DumpAsync());
@@ -154,7 +154,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
         await DeleteManyAsync(agent);
         Assert.Matches(
             $"Restores 30 \\(.* and 27 more\\), skips 1 key .*lease\\.\n.*revisions {before + 2} to"
-                + $" {before + 3}\\..*each revision.*store revert {before + 3}\n$",
+                + $" {before + 3}\\..*each revision.*store revert {before + 3} .*\n$",
             await RunAsync("restore", "/c/", $"--at={before}", "--yes")
         );
         var found = await Keys.RangeAsync(

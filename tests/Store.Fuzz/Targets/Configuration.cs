@@ -1,4 +1,4 @@
-using Store.Client;
+using Store.Client.Times;
 using Store.Config;
 
 namespace Store.Fuzz;
@@ -84,5 +84,16 @@ sealed class TimeExpressions : Parser
     public override IEnumerable<byte[]> Seeds() =>
         "48212 1h30m 1.5µs 2d 20:34 2026-11-27 2026-11-27T20:34:00.5+01:00 0001-01-01T00:00Z".Split(' ').Select(Utf8);
 
-    public override void Run(byte[] input) => _ = PointInTimeSyntax.IsValid(Text(input));
+    public override void Run(byte[] input)
+    {
+        _ = PointInTimeSyntax.Matches(Text(input));
+        try
+        {
+            PointInTimeSyntax.Parse(Text(input), DateTimeOffset.UnixEpoch, LocalZone.Fixed(TimeSpan.Zero), out _);
+        }
+        catch (FormatException)
+        {
+            // The command reports this as invalid input.
+        }
+    }
 }

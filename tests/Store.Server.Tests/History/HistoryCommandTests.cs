@@ -58,7 +58,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         // The first deletion was reverted, but revision 8 deleted the key again.
         Assert.Equal(
             "Nothing to write, keeps 1 newer key (a/db/url).\n1 of these keys was deleted again in revision 8; to undo"
-                + " that deletion, run 'store revert 8'\n",
+                + " that revision, run: store revert 8\n",
             await RunAsync("revert", "5")
         );
     }
@@ -68,8 +68,8 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     {
         const string plan =
             "~ a/db/pool  written TIME (4)   200 -> 20\n+ a/db/url   deleted TIME (5)   http://db\nRestores 1, changes"
-            + " 1, keeps 1 newer key (a/new; --delete-new removes it).\nTo undo only the deletion: store revert"
-            + " 5\n";
+            + " 1, keeps 1 newer key (a/new; --delete-new removes it).\nTo undo only the deletion: store restore"
+            + " a/ --at 4 --until 5 --only-deleted\n";
         const string prompt = "Apply these changes as one revision? [y/N] ";
         Assert.Equal(plan, await RunAsync("restore", "a/", "--at", "3", "--dry-run"));
         foreach (var response in new[] { "", "n\n", "\n" })
@@ -80,7 +80,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         async Task<(int ExitCode, string Output, string Error)> RestoreAsync(string response)
         {
             var (code, output, error) = await RunProcessAsync(response, ["restore", "a/", "--at", "3"]);
-            return (code, Time().Replace(output, "TIME"), error);
+            return (code, Normalize(output), error);
         }
     }
 
@@ -147,7 +147,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             + b/4  deleted TIME (12)   old
             + b/5  deleted TIME (12)   old
             Restores 4, changes 1.
-            To undo only the deletion: store revert 12
+            To undo only the deletion: store restore b/ --at 11 --until 12 --only-deleted
 
             """,
             await RunAsync("restore", "b/", "--at", "11", "--dry-run")
@@ -280,7 +280,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         var output = await RunAsync("diff", "young/", "--since", "3h");
         Assert.StartsWith("young/  before the first write -> ", output, StringComparison.Ordinal);
         Assert.Contains("(now): 1 new\n+ young/2", output, StringComparison.Ordinal);
-        Assert.EndsWith("'store history young/ --deleted'.\n", output, StringComparison.Ordinal);
+        Assert.EndsWith(": store history young/ --deleted\n", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -298,6 +298,41 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         var yesterday = DateTime.Today.AddDays(-1);
         var (_, _, error) = await RunProcessAsync("", ["diff", "a/", "--since", "23:59:59"]);
         Assert.Matches($"^23:59:59 .* {yesterday:yyyy-MM-dd}T23:59:59", error);
+    }
+
+    /// <summary>The member reports a time in the future in UTC, which shows how the command has read it.</summary>
+    [Theory]
+    [InlineData("EST5", "2099-01-09 13:41:17", "2099-01-09 18:41:17Z")]
+    [InlineData("CET-1CEST,M3.5.0,M10.5.0/3", "2099-07-09 13:41:17", "2099-07-09 11:41:17Z")]
+    [InlineData(":Asia/Shanghai", "2099-01-09 13:41:17 CST", "2099-01-09 05:41:17Z")]
+    [InlineData("America/New_York", "2026-11-01 01:30", "01:30:00-04:00 or 2026-11-01T01:30:00-05:00")]
+    [InlineData("Europe/Atlantis", "2099-01-09 13:41:17", "TZ=Europe/Atlantis")]
+    [InlineData("Europe/Atlantis", "20990109T134117Z", "2099-01-09 13:41:17Z")]
+    public async Task A_time_is_read_in_the_zone_of_the_process(string zone, string time, string expected)
+    {
+        string[] arguments = ["diff", "a/", "--since", time];
+        var (code, _, error) = await Commands.RunAsync(
+            Binaries.Store,
+            arguments,
+            "",
+            Token,
+            [.. Environment, ("TZ", zone)]
+        );
+        Assert.Equal(1, code);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("EST5", -5)]
+    [InlineData("Europe/Atlantis", 0)]
+    public async Task A_time_is_printed_in_the_zone_of_the_process_or_marked_as_UTC(string zone, int hours)
+    {
+        (string, string)[] variables = [.. Environment, ("TZ", zone)];
+        var json = await RunProcessAsync("", ["history", "a/new", "-o", "json"]);
+        var timeMs = long.Parse(json.Output.Split("\"changes\"")[1].Split("\"time_ms\":\"")[1].Split('"')[0]);
+        var expected = $"{DateTimeOffset.FromUnixTimeMilliseconds(timeMs).AddHours(hours):HH:mm:ss}";
+        var (_, output, _) = await Commands.RunAsync(Binaries.Store, ["history", "a/new"], "", Token, variables);
+        Assert.Contains(expected + (hours == 0 ? "Z " : " "), output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -350,12 +385,17 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [InlineData("diff a/", "--since is required")]
     [InlineData("diff a/ --since yesterday", "--since", "not 'yesterday'")]
     [InlineData("diff a/ --since 10.30", "--since", "not '10.30'")]
-    [InlineData("restore a/ --at 2026-11-27 20:34", "one argument", "2026-11-27T20:34:00")]
-    [InlineData("diff --since=2026-11-27 9:05", "one argument", "2026-11-27T09:05:00")]
+    [InlineData("restore a/ --at 2026-11-27 20:34", "one argument", "--at '2026-11-27 20:34'")]
+    [InlineData("diff --since 2026-11-27T20:34:00 UTC", "one argument", "--since '2026-11-27T20:34:00 UTC'")]
+    [InlineData("history --since 8:34 PM", "one argument")]
+    [InlineData("diff a/ --since 25:61", "--since", "hour")]
+    [InlineData("restore a/ --at 3 --until 5", "--until requires", "--only-deleted")]
+    [InlineData("history a\uFFFD", "UTF-8", "hex")]
+    [InlineData("diff --since=2026-11-27 9:05", "one argument", "--since '2026-11-27 9:05'")]
     [InlineData("diff a/ --since 99", "revision 99", "future", "revision is 6")]
     [InlineData("show a/db/url 4", "--at 4?")]
     [InlineData("restore a/ 10m", "--at 10m?")]
-    [InlineData("revert 4 5", "store revert 4", "store revert 5")]
+    [InlineData("revert 4 5", "'4' and '5'", "one at a time")]
     [InlineData("history a b", "'a' and 'b'", "--prefix")]
     [InlineData("show a/none --at 3", "'a/none' did not exist", "store history a/none")]
     [InlineData("revert abc", "invalid revision 'abc'")]
@@ -425,8 +465,12 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     {
         var (code, output, error) = await RunProcessAsync("", arguments);
         Assert.Equal(("", 0), (error, code));
-        return Time().Replace(output, "TIME");
+        return Normalize(output);
     }
+
+    /// <summary>Replaces the times, and removes the connection flags of suggested commands.</summary>
+    string Normalize(string output) =>
+        Time().Replace(output.Replace($" --endpoints {store.Process.ClientUrl} --user root", ""), "TIME");
 
     Task<(int ExitCode, string Output, string Error)> RunProcessAsync(string input, string[] arguments) =>
         Commands.RunAsync(Binaries.Store, arguments, input, Token, Environment);

@@ -183,10 +183,10 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
         await PutAsync("configmaps/default/app", Object("v1", "ConfigMap", (1, Metadata("app"))));
         await PutAsync("pods/default/app-1", Object("v1", "Pod", (1, Metadata("app-1"))));
         var last = await DeleteAllAsync() - 1;
-        Assert.Equal(
-            $"Restores 1 ({RegistryPrefix}configmaps/default/app), skips 1 object that Kubernetes recreates"
-                + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2}\nThe keys were"
-                + $" restored, but any external resources that they refer to were not.\n",
+        Assert.Matches(
+            $@"^Restores 1 \({RegistryPrefix}configmaps/default/app\), skips 1 object that Kubernetes recreates"
+                + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2} --raw .*\nThe keys were"
+                + " restored, but any external resources that they refer to were not.\n$",
             await RunAsync("restore", RegistryPrefix, "--at", $"{last}", "--raw", "--yes")
         );
     }

@@ -85,7 +85,7 @@ public sealed class SiteMoveTests
             "'store tenant unfence' at the source",
             await RejectedAsync(StatusCode.FailedPrecondition, async () => await b.Links.FollowAsync(again, Options))
         );
-        Assert.Contains("'store tenant unfence'", (await RunAsync("move shop --promote")).Error);
+        Assert.Contains("store tenant unfence shop", (await RunAsync("move shop --promote")).Error);
         Assert.Equal(
             1,
             (await RunAsync($"restore shop --yes --at {(await b.StatusAsync()).Header.Revision}")).ExitCode

@@ -67,6 +67,21 @@ const urlOf = path => (path.startsWith('/') ? path : `/v3/${path}`);
 
 export const call = async (path, body = {}, signal) => (await send(urlOf(path), body, signal)).json();
 
+/**
+ * Parses a point in time or builds a command. The request is part of the path, which proxies treat like that of a page.
+ * @param {object} request A SyntaxRequest.
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ point_in_time: object, command: string }>}
+ */
+export async function syntax(request, signal) {
+  const bytes = new TextEncoder().encode(JSON.stringify(request));
+  const hex = Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');
+  const response = await fetch(`/console/syntax-${hex}.json`, { signal });
+  const result = await response.json().catch(() => ({}));
+  if (!response.ok) throw new StoreError(result.code, result.message ?? response.statusText);
+  return result;
+}
+
 /** Yields the messages of a stream as they arrive. */
 export async function* stream(path, body, signal) {
   const reader = (await send(urlOf(path), body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();

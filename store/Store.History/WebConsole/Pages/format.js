@@ -61,9 +61,3 @@ export function readable(base64) {
 /** Joins the nonzero counts of [count, label] pairs, as in "2 created, 1 deleted". */
 export const tally = (...parts) =>
   parts.filter(([number]) => number > 0).map(([number, label]) => `${count(number)} ${label}`).join(', ');
-
-/** Quotes one shell argument. The name of a Role may contain spaces, $(...) and terminal control characters. */
-export const shellQuote = bytes =>
-  /^[\w./:@%+=,-]+$/.test(bytes) ? bytes
-  : /^[\x20-\x7e]+$/.test(bytes) ? `'${bytes.replaceAll("'", String.raw`'\''`)}'`
-  : `$'${escaped(bytes.replace(/[\\']/g, String.raw`\$&`))}'`;

@@ -7,6 +7,8 @@ import { Icon } from './icons.js';
 import { Badge, Disclosure, link } from './parts.js';
 
 const KINDS_SHOWN = 5;
+/** The request for a command must fit into a URL. Without causes, the command selects the period of the group. */
+const MAX_CAUSES_LENGTH = 3000;
 
 export const total = ({ created = 0, changed = 0, deleted = 0 }) => Number(created) + Number(changed) + Number(deleted);
 
@@ -72,9 +74,15 @@ function detailsOf(group) {
 /** Selects only the causes. The restore finds their dependents, and leaves out members that only appear to be one. */
 function restoreObjects(group, undo) {
   const { prefix, namespace, causes = [], restore_revision: revision } = group;
-  const selection = causes.length > 0 && {
-    keys: causes.map(({ key }) => key),
-    names: causes.map(({ resource, name }) => `${resource}/${name}`),
+  const { type, kubernetes, terminating, last_revision } = group;
+  const named = JSON.stringify(causes).length <= MAX_CAUSES_LENGTH ? causes : [];
+  const selection = {
+    ...(causes.length > 0 && { keys: causes.map(({ key }) => key) }),
+    group: {
+      ...{ type, kubernetes, terminating, prefix, namespace, last_revision },
+      causes: named,
+      restore_revision: revision,
+    },
   };
   const title = isNamespaceDeletion(group) ? `Restore namespace ${namespace}` : 'Restore deleted objects';
   undo.restoreObjects(title, { prefix, namespace, ...selection, revision, only_deleted: true });

@@ -30,7 +30,7 @@ function* quorumProblems(cluster) {
 function* standbyProblems({ health: { standby } }) {
   if (!standby) return;
   const [self, source] = [standby.is_shadow ? 'shadow' : 'standby', sourceOf(standby)];
-  const details = ['This command shows the details:', 'store standby status'];
+  const details = ['This command shows the details:', { standby_status: true }];
   if (standby.is_blocked)
     yield critical(`This ${self} does not follow ${source}, so it lacks the latest changes`, ...details);
   else if (standby.is_copying) yield warning(`This ${self} is copying ${source}`, ...details);

@@ -2,11 +2,11 @@
 // and a member has no Kubernetes credentials, so only the local proxy can do this.
 import { html, useState } from './libraries.js';
 import { call, stream } from './api.js';
-import { bytesOfText } from './bytes.js';
 import { Diff } from './diff.js';
-import { count, plural, shellQuote, tally, time } from './format.js';
-import { Badge, Command, Disclosure, Empty, Failure, Loading, Notice } from './parts.js';
+import { count, plural, tally, time } from './format.js';
+import { Badge, Disclosure, Empty, Failure, Loading, Notice } from './parts.js';
 import { useQuery } from './query.js';
+import { SuggestedCommand } from './suggested-command.js';
 
 const SHOWN = 300;
 const LEVELS = {
@@ -19,26 +19,25 @@ const LEVELS = {
   failed: 'critical',
 };
 
-/** Returns the command line that performs the same restore. */
-function commandOf({ prefix, namespace, keys, names = [], revision, only_deleted: onlyDeleted }) {
-  const words = [
-    atob(prefix ?? keys[0]),
-    namespace && ['--namespace', namespace],
-    names.map(name => ['--resource', bytesOfText(name)]),
-    ['--at', revision],
-    onlyDeleted && '--only-deleted',
-  ];
-  return `store restore ${words.flat(2).filter(word => word).map(shellQuote).join(' ')}`;
-}
+/**
+ * Converts a scope to the ObjectScope from which its command is built.
+ * @param {{ group?: object, keys?: string[], prefix?: string, namespace?: string, revision: string,
+ *   only_deleted?: boolean }} scope
+ * @returns {object}
+ */
+const commandScopeOf = ({ group, keys, prefix, namespace, revision, only_deleted }) =>
+  group ? { group } : { key: keys?.[0], prefix, namespace, revision, only_deleted };
 
 const Instructions = ({ scope, proxy, onClose }) => html`
   ${proxy?.kubernetes_problem && html`<${Notice} level="warning">${proxy.kubernetes_problem}<//>`}
   <p>
-    Kubernetes objects are restored through the API server. Run this command as root on a kubeadm control plane node.
-    With the operator, replace <code>store</code> with <code>kubectl storecluster store NAME --</code>. Elsewhere, add
-    <code>--endpoints</code> and your credentials. The command shows its plan and prompts for confirmation.
+    Kubernetes objects are restored through the API server. Run this command with a kubeconfig for that cluster. It
+    shows its plan and prompts for confirmation.
+    ${!proxy && location.protocol === 'https:' && html` Add <code>--cacert</code> and your client certificate.`}
+    ${proxy && !proxy.target && html`
+      ${' '}Replace <code>store</code> with <code>kubectl storecluster store NAME --</code>.`}
   </p>
-  <${Command} text=${commandOf(scope)} />
+  <${SuggestedCommand} request=${{ restore: commandScopeOf(scope) }} proxy=${proxy} />
   <p class="faint">To review and apply restores on this page instead, open it with <code>store console</code>.</p>
   ${onClose && html`<div class="actions"><button type="button" onClick=${onClose}>Close</button></div>`}`;
 
@@ -95,7 +94,7 @@ async function apply(plan, report) {
   }
 }
 
-function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
+function Plan({ scope: { group, ...request }, proxy, onDone, onClose }) {
   const { value, error, busy, reload } = useQuery(signal => call('/local/restore/plan', request, signal), []);
   const [run, setRun] = useState(null);
   const { objects = [], warnings = [] } = (!busy && value) || {};
@@ -156,7 +155,7 @@ function Plan({ scope: { names, ...request }, proxy, onDone, onClose }) {
 
 /**
  * Shows the plan for a scope, or the equivalent command if there is no proxy. A scope is a request of
- * /local/restore/plan. If it has a prefix and keys, `names` lists the same objects as TYPE/NAME.
+ * /local/restore/plan. If it undoes a group of deletions, `group` describes them.
  */
 export const ObjectPlan = props =>
   html`<${props.proxy?.kubernetes ? Plan : Instructions} key=${JSON.stringify(props.scope)} ...${props} />`;

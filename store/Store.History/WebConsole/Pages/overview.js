@@ -9,6 +9,7 @@ import { Load } from './load.js';
 import { Badge, Card, Command, Empty, Failure, Heading, Loading, Meter, Stat, Table, link } from './parts.js';
 import { useQuery } from './query.js';
 import { useReadableRange } from './ranges.js';
+import { SuggestedCommand } from './suggested-command.js';
 import { useUndo } from './undo.js';
 import { LargestPrefixes } from './usage.js';
 
@@ -28,7 +29,7 @@ function describeRole({ members, health: { standby } }, leader) {
   return standby.verified_ms ? `${role}, verified ${ago(standby.verified_ms)}` : role;
 }
 
-function Health({ cluster, failedAt }) {
+function Health({ cluster, failedAt, proxy }) {
   const { level, title, problems } = assess(cluster, failedAt);
   const leader = !failedAt && cluster.members.find(({ ID }) => ID === cluster.status.leader);
   return html`
@@ -41,7 +42,8 @@ function Health({ cluster, failedAt }) {
       ${problems.map(problem => html`
         <div class="problem">
           <strong>${problem.title}.</strong> <span class="faint">${problem.advice}</span>
-          ${problem.command && html`<${Command} text=${problem.command} />`}
+          ${typeof problem.command === 'string' ? html`<${Command} text=${problem.command} />`
+            : problem.command && html`<${SuggestedCommand} request=${problem.command} proxy=${proxy} />`}
         </div>`)}
     </section>`;
 }
@@ -108,7 +110,7 @@ export function Overview({ user, proxy }) {
   const readable = useReadableRange(user, '');
   return html`
     <${Heading} title="Overview" />
-    ${cluster ? html`<${Health} ...${{ cluster, failedAt }} />` : html`<${Failure} error=${error} />`}
+    ${cluster ? html`<${Health} ...${{ cluster, failedAt, proxy }} />` : html`<${Failure} error=${error} />`}
     <${RecentDeletions} ...${readable} proxy=${proxy} />
     ${cluster && html`
       <${Stats} cluster=${cluster} />

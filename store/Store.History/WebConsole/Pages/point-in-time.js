@@ -1,23 +1,49 @@
-const UNITS = { s: 1, m: 60, h: 3600, d: 86400 };
+import { syntax } from './api.js';
 
-/** Parses a revision, an age such as 10m, or a time, like the CLI does. Returns null for any other text. */
-export function parsePointInTime(text) {
-  if (/^\d+$/.test(text.trim())) return { revision: text.trim() };
-  const [, number, unit] = /^(\d+)\s*([smhd])$/.exec(text.trim()) ?? [];
-  if (unit) return { age_ms: String(number * UNITS[unit] * 1000) };
-  const clock = /^(\d\d?):(\d\d)(?::(\d\d))?$/.exec(text.trim());
-  if (clock) {
-    // Use the most recent occurrence of this time of day.
-    const last = new Date();
-    last.setHours(...clock.slice(1).map(part => Number(part ?? 0)), 0);
-    if (last > Date.now()) last.setDate(last.getDate() - 1);
-    return { time_ms: String(last.getTime()) };
+const MINUTE_MS = 60_000;
+const WEEK_MS = 7 * 24 * 60 * MINUTE_MS;
+/** Five years. An earlier time must be entered with its offset. */
+const KNOWN_WEEKS = 260;
+
+/** @typedef {{ revision?: string, time_ms?: string, age_ms?: string }} PointInTime */
+
+/** @type {(milliseconds: number) => number} */
+const offsetAt = milliseconds => -new Date(milliseconds).getTimezoneOffset();
+
+/**
+ * Lists the offsets from UTC that the browser's time zone has had, oldest first.
+ * @returns {{ from_ms: number, minutes: number }[]}
+ */
+function zoneOffsets() {
+  const now = Date.now();
+  const start = now - KNOWN_WEEKS * WEEK_MS;
+  const offsets = [{ from_ms: start, minutes: offsetAt(start) }];
+  for (let week = start; week <= now; week += WEEK_MS) {
+    let [before, after] = [week, week + WEEK_MS];
+    if (offsetAt(before) === offsetAt(after)) continue;
+    while (after - before > 1) {
+      const middle = Math.floor((before + after) / 2);
+      if (offsetAt(middle) === offsetAt(before)) before = middle;
+      else after = middle;
+    }
+    offsets.push({ from_ms: after, minutes: offsetAt(after) });
   }
-  const [, day, rest] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d.*))?$/.exec(text.trim()) ?? [];
-  // Date.parse treats a date without a time as UTC, but users expect local time.
-  const milliseconds = day ? Date.parse(`${day}T${rest ?? '00:00'}`) : NaN;
-  return Number.isNaN(milliseconds) ? null : { time_ms: String(milliseconds) };
+  return offsets;
 }
 
-/** Returns the time of a parsed point in milliseconds, or NaN for a revision. */
-export const timeOf = point => (point?.age_ms ? Date.now() - point.age_ms : Number(point?.time_ms));
+/**
+ * Parses a revision, an age or a time with the parser of the command line, in the browser's time zone. If the text is
+ * invalid or ambiguous, the error names the cause.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @returns {Promise<PointInTime>}
+ */
+export const parsePointInTime = async (text, signal) =>
+  (await syntax({ point_in_time: { text, offsets: zoneOffsets() } }, signal)).point_in_time;
+
+/**
+ * Returns the time of a parsed point in milliseconds, or NaN for a revision.
+ * @param {PointInTime} [point]
+ * @returns {number}
+ */
+export const timeOf = point => (point?.age_ms ? Date.now() - Number(point.age_ms) : Number(point?.time_ms));

@@ -59,7 +59,8 @@ export function Restore({ path, parameters, user, proxy }) {
   const { prefixes = [], namespaces = [] } = found.value ?? {};
   const prefix = prefixes.includes(form.prefix) ? form.prefix : prefixes[0];
   const mode = prefix ? (form.mode ?? (form.namespace || !path ? 'namespace' : 'keys')) : 'keys';
-  const point = parsePointInTime(form.to);
+  const parsed = useQuery(async signal => form.to.trim() && parsePointInTime(form.to, signal), [form.to]);
+  const point = (!parsed.busy && parsed.value) || undefined;
   const pickBefore = ({ kubernetes, namespace, restore_revision: to, first_time_ms: at, prefix: own }) =>
     update({ to, at, ...(kubernetes && namespace ? { mode: 'namespace', namespace, prefix: own } : { mode: 'keys' }) });
   const shared = { point, proxy, onDone: deletions.reload };
@@ -82,20 +83,20 @@ export function Restore({ path, parameters, user, proxy }) {
             ${choice}`}
       </div>
     <//>
-    <${Timeline} title="2. Pick a point in time" fields=${place.fields} shadesLater selectedMs=${Number(form.at)}
+    <${Timeline} title="2. Pick a point in time" fields=${place.fields} shadesLater
+      selectedMs=${Number(form.at ?? timeOf(point))}
       onSelect=${({ revision, start }) => update({ to: revision, at: start })}>
       <div class="bar shortcuts">
         <label for="point" class="faint">Revision, age or time</label>
         <input id="point" size="16" aria-label="Revision, age or time" placeholder="48212, 10m or 20:34"
           key=${form.to} defaultValue=${form.to}
-          onChange=${({ target }) => update({ to: target.value, at: timeOf(parsePointInTime(target.value)) })} />
+          onChange=${({ target }) => update({ to: target.value, at: undefined })} />
         ${deletions.value?.filter(isPending).map(group => html`
           <button type="button" aria-pressed=${form.to === group.restore_revision} onClick=${() => pickBefore(group)}>
             Before: ${titleOf(group)} <small>${time(group.first_time_ms)}</small>
           </button>`)}
       </div>
-      ${form.to && !point && html`
-        <${Notice} level="critical">Enter a revision (48212), an age (10m, 2h, 1d) or a time (2026-11-27 20:34).<//>`}
+      <${Failure} error=${parsed.error} />
     <//>
     ${point && mode === 'keys' ? html`<${RestoreKeys} ...${{ place, fallBackIfDenied }} ...${shared} />`
       : point && form.namespace

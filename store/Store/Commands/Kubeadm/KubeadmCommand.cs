@@ -200,7 +200,7 @@ static class KubeadmCommand
     {
         try
         {
-            Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {line}");
+            Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss}Z {line}");
         }
         catch (IOException)
         {

@@ -95,14 +95,14 @@ static class MigrateCommand
         using var etcd = new EtcdClient([.. urls.Select(url => new MemberClient(ConnectionSettings.Read(flags, url)))]);
         var switchOver = new SwitchOver(_ => requested.Task, "press Enter to switch over or Ctrl-C to cancel");
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
-        var log = member.WalDirectory is { } directory ? $"--wal-dir {directory} " : "";
+        var log = member.WalDirectory is { } directory ? $"{ShellWords.Flag("--wal-dir", directory)} " : "";
         Console.WriteLine(
-            $"Stop etcd and start StoreCluster in its place: store --data-dir {member.DataDirectory} {log}--name"
-                + $" {member.Name} ..."
+            $"Stop etcd and start StoreCluster in its place: store {ShellWords.Flag("--data-dir", member.DataDirectory)}"
+                + $" {log}{ShellWords.Flag("--name", member.Name)} ..."
         );
     }
 
-    static void Report(string progress) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {progress}");
+    static void Report(string progress) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss}Z {progress}");
 
     static void Validate(ParseResult parsed)
     {

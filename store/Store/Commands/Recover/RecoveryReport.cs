@@ -1,3 +1,4 @@
+using Store.Client;
 using Store.Commands.Inspect;
 
 namespace Store.Commands.Recover;
@@ -69,7 +70,7 @@ static class RecoveryReport
     {
         if (candidates is not [var best, ..])
             return "No directory is usable. Restore a backup, or use `store salvage`.";
-        var command = $"store recover --data-dir {best.Directory}";
+        var command = $"store recover {ShellWords.Flag("--data-dir", best.Directory)}";
         if (candidates.Count == 1)
             return $"Only {best.Name} is usable. To recover from it, run: {command}";
         return candidates.All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))

@@ -1,0 +1,74 @@
+using Google.Protobuf;
+using Store.Cli.Connections;
+using Store.Protocol.History;
+using Store.State.Keyspaces;
+
+namespace Store.Cli.Suggestions;
+
+/// <summary>What a suggested <c>store restore</c> selects. Each property is one of the command's flags.</summary>
+public sealed record RestoreSelection(KeySelection Keys)
+{
+    /// <summary>The most objects of one namespace that a command names. More are selected by their period.</summary>
+    const int MaxNamedObjects = 8;
+
+    public string Namespace { get; init; } = "";
+
+    public IReadOnlyList<string> Resources { get; init; } = [];
+
+    public long? At { get; init; }
+
+    public long? Until { get; init; }
+
+    public bool Shallow { get; init; }
+
+    public bool OnlyDeleted { get; init; }
+
+    public bool Raw { get; init; }
+
+    /// <summary>
+    /// Selects the keys that a group deleted, and none that another group deleted. Returns <c>null</c> for a forged
+    /// namespace that no argument can name.
+    /// </summary>
+    /// <param name="searched">The keys whose changes were grouped.</param>
+    public static RestoreSelection? Undoing(ChangeGroup group, KeySelection searched)
+    {
+        if (group.Namespace.Contains('\0'))
+            return null;
+        var selection = group.Kubernetes ? ObjectsOf(group) : KeysOf(group, searched);
+        return selection with { At = group.RestoreRevision, OnlyDeleted = true };
+    }
+
+    static RestoreSelection KeysOf(ChangeGroup group, KeySelection searched)
+    {
+        if (group is { Counts.Deleted: 1, Members: [var only] })
+            return new(KeySelection.Of(only.Key));
+        if (searched.IsSingleKey)
+            return new(searched);
+        // The common directory can be wider than the range that the user may read.
+        var isNarrower = group.Prefix.Length > searched.Bytes.Length;
+        return new(KeySelection.OfPrefix(isNarrower ? group.Prefix : searched.Bytes))
+        {
+            Until = group.LastRevision,
+            // Each subdirectory of the searched one has its own groups. A leading slash does not form a subdirectory.
+            Shallow = !isNarrower || Keyspace.WithoutPrefix(group.Prefix.Span) is [] or [(byte)'/'],
+        };
+    }
+
+    /// <summary>Names the causes of the deletions. The restore finds their dependents.</summary>
+    static RestoreSelection ObjectsOf(ChangeGroup group)
+    {
+        var all = new RestoreSelection(KeySelection.OfPrefix(group.Prefix)) { Namespace = group.Namespace };
+        if (group.Type == ChangeGroup.Types.Type.NamespaceDeletion)
+            return all;
+        if (group.Causes.Count > 0 && group.Causes.All(HasExactName))
+            if (group.Causes.Count <= MaxNamedObjects || group.Namespace.Length == 0)
+                return all with { Resources = [.. group.Causes.Select(cause => $"{cause.Resource}/{cause.Name}")] };
+        if (group.Causes is [var only])
+            return new(KeySelection.Of(only.Key));
+        return group.Terminating ? all : all with { Until = group.LastRevision };
+    }
+
+    /// <summary>The member truncates long names, and no argument can contain a NUL character.</summary>
+    static bool HasExactName(GroupMember cause) =>
+        cause.Key.Span.EndsWith(ByteString.CopyFromUtf8("/" + cause.Name).Span) && !cause.Key.Span.Contains((byte)0);
+}
