@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using Google.Protobuf;
+using Store.Cli.Keys;
+using Store.Cli.Tenants;
 using Store.Commands;
 using Xunit;
 
@@ -18,6 +20,9 @@ static class PastedCommands
         [0xff],
         [0xc3],
     ];
+
+    /// <summary>The commands are created once, because each shared option keeps a list of all its commands.</summary>
+    static readonly Command[] Subcommands = [.. HistoryCommands.Create(), TenantCommands.Create()];
 
     public static ByteString RandomKey(Random random) =>
         ByteString.CopyFrom([.. random.GetItems(Fragments, random.Next(1, 4)).SelectMany(bytes => bytes)]);
@@ -43,5 +48,11 @@ static class PastedCommands
         return [.. output.Split("\0END\0")[..^1].Select(words => words.Split('\0'))];
     }
 
-    public static ParseResult Parse(string[] arguments) => CommandInvoker.Parse(CommandTree.Create(), arguments);
+    public static ParseResult Parse(string[] arguments)
+    {
+        var root = new Command("store");
+        lock (Subcommands)
+            Array.ForEach(Subcommands, root.Add);
+        return CommandInvoker.Parse(root, arguments);
+    }
 }
