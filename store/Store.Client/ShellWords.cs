@@ -19,13 +19,13 @@ public static class ShellWords
     public static string Join(params IEnumerable<string?> words) =>
         string.Join(' ', words.Where(word => word is { Length: > 0 }));
 
-    /// <summary>Quotes a flag with its value. A value that starts with a dash is attached, or it would be a flag.</summary>
+    /// <summary>Quotes a flag and its value. A value that starts with a dash is attached with =.</summary>
     public static string Flag(string name, string value) => $"{name}{(value is ['-', ..] ? '=' : ' ')}{Quote(value)}";
 
     public static string Quote(string text) => Quote(Encoding.UTF8.GetBytes(text));
 
     /// <summary>
-    /// Quotes one word. Text that is not <see cref="IsVisible"/> requires the $'...' syntax of bash, zsh and POSIX.1-2024.
+    /// Quotes one word. Text that is not <see cref="IsVisible"/> requires the $'...' syntax of bash and zsh.
     /// </summary>
     public static string Quote(ReadOnlySpan<byte> bytes)
     {

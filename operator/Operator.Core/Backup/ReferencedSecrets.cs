@@ -71,7 +71,8 @@ public static class ReferencedSecrets
             is { Name: var name }
             ? new SecretError(
                 Reason.SecretMissing,
-                $"Secret {name} in spec.podTemplate.spec.imagePullSecrets does not exist; {PullSecretAdvice(name, @namespace)}"
+                $"Secret {name} in spec.podTemplate.spec.imagePullSecrets does not exist; "
+                    + PullSecretAdvice(name, @namespace)
             )
             : null;
 

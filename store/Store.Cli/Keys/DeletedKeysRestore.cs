@@ -21,7 +21,7 @@ sealed class DeletedKeysRestore(MemberConnection connection, RestoreRequest requ
 
     public int Revisions => parts.Count;
 
-    /// <summary>Returns the keys that existed at one point in time but not at another, and the first revision.</summary>
+    /// <summary>Returns the keys that existed at one point in time but not at another, and its revision.</summary>
     /// <param name="until">The second point in time, or <c>null</c> for the present.</param>
     /// <param name="isShallow">Whether to omit the keys that have a slash after the prefix.</param>
     public static async Task<(HashSet<ByteString> Keys, PointInTime At)> FindAsync(

@@ -83,8 +83,11 @@ static class KeySuggestions
     }
 
     /// <summary>Suggests another key for a single key, and another prefix for a prefix.</summary>
-    static string Instead(KeySelection keys, ByteString other) =>
-        $" Did you mean {SuggestedCommands.Select(keys.IsSingleKey ? KeySelection.Of(other) : KeySelection.OfPrefix(other))}?";
+    static string Instead(KeySelection keys, ByteString other)
+    {
+        var selection = keys.IsSingleKey ? KeySelection.Of(other) : KeySelection.OfPrefix(other);
+        return $" Did you mean {SuggestedCommands.Select(selection)}?";
+    }
 
     static string SuggestPrefix(KeySelection keys, Dictionary<ByteString, ChangeKind> found)
     {

@@ -46,7 +46,7 @@ public static partial class PointInTimeSyntax
     public static bool Matches(string text) =>
         Clean(text) is var clean && (IsNumber(clean) || ParseAge(clean) is not null || TimeText.Matches(clean));
 
-    /// <summary>Removes what copying adds: quotes, punctuation, invisible characters and typographic variants.</summary>
+    /// <summary>Removes what copying adds: quotes, punctuation, invisible characters and odd spaces.</summary>
     static string Clean(string text)
     {
         if (text.Length > MaxLength)
@@ -58,7 +58,7 @@ public static partial class PointInTimeSyntax
 
     static bool IsNumber(string text) => text.Length > 0 && text.All(char.IsAsciiDigit);
 
-    /// <summary>A number is never a date or a Unix time, because revisions reach those values after a restore.</summary>
+    /// <summary>A number is never a date or a Unix time, because restores raise revisions that high.</summary>
     static long? ParseRevision(string text)
     {
         if (text is ['0', ..] && text.Length is 4 or 6 && IsNumber(text))

@@ -68,7 +68,7 @@ public static partial class SystemZone
         RuleOffset = "[+-]?([01]?[0-9]|2[0-3])(:[0-5][0-9]){0,2}",
         RuleChange = @",(M(1[0-2]|[1-9])\.[1-5]\.[0-6]|J?[0-9]{1,3})(/[+-]?[0-9]{1,3}(:[0-5][0-9]){0,2})?";
 
-    /// <summary>A rule with daylight saving time must have its dates, because C libraries assume different ones.</summary>
+    /// <summary>Daylight saving time must have its dates, because C libraries assume different ones.</summary>
     [GeneratedRegex(
         $@"\A{RuleName}{RuleOffset}({RuleName}({RuleOffset})?{RuleChange}{RuleChange})?\z",
         RegexOptions.ExplicitCapture,

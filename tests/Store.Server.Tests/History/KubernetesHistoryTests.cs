@@ -185,8 +185,8 @@ public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
         var last = await DeleteAllAsync() - 1;
         Assert.Matches(
             $@"^Restores 1 \({RegistryPrefix}configmaps/default/app\), skips 1 object that Kubernetes recreates"
-                + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2} --raw .*\nThe keys were"
-                + " restored, but any external resources that they refer to were not.\n$",
+                + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2} --raw .*\nThe keys"
+                + " were restored, but any external resources that they refer to were not.\n$",
             await RunAsync("restore", RegistryPrefix, "--at", $"{last}", "--raw", "--yes")
         );
     }

@@ -97,7 +97,8 @@ static class MigrateCommand
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
         var log = member.WalDirectory is { } directory ? $"{ShellWords.Flag("--wal-dir", directory)} " : "";
         Console.WriteLine(
-            $"Stop etcd and start StoreCluster in its place: store {ShellWords.Flag("--data-dir", member.DataDirectory)}"
+            "Stop etcd and start StoreCluster in its place: store"
+                + $" {ShellWords.Flag("--data-dir", member.DataDirectory)}"
                 + $" {log}{ShellWords.Flag("--name", member.Name)} ..."
         );
     }
