@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Store.Node.Configuration;
 using Store.Node.Loop;
 using Store.Node.Maintenance;
+using Store.Node.Memory;
 using Store.Node.Versioning;
 using Store.State.Quotas;
 using Store.Telemetry.Metrics;
@@ -61,9 +62,19 @@ public static class ReplicaMetrics
         );
         MetricRegistry.Gauge(
             "storecluster_memory_state_limit_bytes",
-            "Limit for storecluster_memory_state_bytes. New keys and leases are rejected when usage reaches 87.5% of"
-                + " this limit.",
-            () => options.Memory.State
+            "Limit for storecluster_memory_state_bytes, set by the member with the smallest budget. New keys are"
+                + " rejected when usage reaches 87.5% of this limit.",
+            () => loop.View.Limits.StateBytes
+        );
+        MetricRegistry.Gauge(
+            "storecluster_memory_state_full",
+            "1 while new keys are rejected because of the state limit, 0 otherwise.",
+            () => StatePressure.IsFull(loop.View) ? 1 : 0
+        );
+        MetricRegistry.Gauge(
+            "storecluster_memory_budget_needed_bytes",
+            "Smallest memory budget in bytes whose state limit the current state fills to at most 70%.",
+            () => MemoryBudget.For(loop.View.ResidentBytes).Bytes
         );
         MetricRegistry.Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
             options.QuotaBytes

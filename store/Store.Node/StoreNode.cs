@@ -14,6 +14,7 @@ using Store.Protocol.Replicated;
 using Store.Raft;
 using Store.State;
 using Store.State.Engine;
+using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 using Store.State.Replicas;
 using Store.State.StateMachines;
@@ -51,6 +52,7 @@ public sealed class StoreNode : IAsyncDisposable
     readonly SnapshotInbox snapshotInbox;
     readonly ClusterChangeLogger clusterLog;
     readonly AuthChangeLogger authLog;
+    readonly MemoryLogger memoryLog;
     readonly RebuildMaintenance rebuild;
     readonly CancellationTokenSource stopping = new();
     readonly TaskCompletionSource<NodeExit> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -79,6 +81,7 @@ public sealed class StoreNode : IAsyncDisposable
         Identity = new(storage.ClusterId, storage.Self, options.Name);
         clusterLog = new(storage.ClusterId, storage.Self, logger);
         authLog = new(storage.State.View.Auth, logger);
+        memoryLog = new(options.Memory, time, logger);
         engine = storage.Engine;
         writer = new(storage.Log, sequence => Loop!.Persisted(sequence), Fail);
         flusher = new(
@@ -92,6 +95,7 @@ public sealed class StoreNode : IAsyncDisposable
         network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls, time, logger)
         {
             Namespace = options.PeerNamespace,
+            Limits = options.Limits,
             MaxOutboxBytes = options.Memory.PeerOutbox,
             Validator = new(time, logger) { MaxTxnOperations = options.MaxTxnOperations },
         };
@@ -234,6 +238,7 @@ public sealed class StoreNode : IAsyncDisposable
     {
         network.Reachable = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
+        network.LimitsAnnounced = (id, limits) => Loop.Post(replica => replica.ReportLimits(id, limits));
         network.Received = Loop.Receive;
         var requests = new PeerRpcHandler(Loop.PeerRpc, Fail);
         network.ServeChannel = (from, channel, input, output, closed) =>
@@ -335,7 +340,11 @@ public sealed class StoreNode : IAsyncDisposable
 
     void OnViewPublished(StateView view)
     {
+        // The others have admitted more than this member can hold, because they did not know its limit.
+        if (view.ResidentBytes > options.Memory.StateCeiling)
+            throw MemoryShortage.OfState(options.Memory, view.ResidentBytes);
         flusher.OnApplied(view);
+        memoryLog.LogChanges(view);
         rebuild.OnApplied(view);
         clusterLog.LogChanges(view.Cluster);
         authLog.LogChanges(view.Auth);
@@ -400,7 +409,7 @@ public sealed class StoreNode : IAsyncDisposable
             var installed = data.Snapshots.Install(received, StorageOptions.Rocks(options, logger));
             var replaced = Interlocked.Exchange(ref engine, installed);
             flusher.Replace(installed, metadata.Index);
-            Loop.Restored(StateMachine.Open(installed, options.ToStateOptions()));
+            Loop.Restored(Load(installed));
             retired = RetireAsync(replaced, retired);
             SnapshotMetrics.Applying.Set(0);
             var took = time.GetElapsedTime(started);
@@ -410,6 +419,18 @@ public sealed class StoreNode : IAsyncDisposable
         catch (Exception e)
         {
             Fail(e);
+        }
+    }
+
+    StateMachine Load(RocksEngine installed)
+    {
+        try
+        {
+            return StateMachine.Open(installed, options.ToStateOptions());
+        }
+        catch (Exception e) when (MemoryShortage.IsCauseOf(e))
+        {
+            throw MemoryShortage.OfState(options.Memory, StateSize.Of(installed).MemoryBytes);
         }
     }
 
@@ -451,6 +472,8 @@ public sealed class StoreNode : IAsyncDisposable
     {
         if (stopping.IsCancellationRequested)
             return;
+        if (exception is OutOfMemoryException)
+            exception = MemoryShortage.OfProcess(options.Memory, Loop.View.ResidentBytes);
         var hasUserMessage =
             exception is StorageException or StateFormatException or InvariantException or BootException;
         RequestExit(new(NodeExit.CodeOf(exception), hasUserMessage ? exception.Message : exception.ToString()));

@@ -37,6 +37,9 @@ public enum ExitCode
     /// <summary>A read or write failed for another reason, such as a read-only file system.</summary>
     IOError = 16,
 
+    /// <summary>The memory budget is too small for the data. The data is intact.</summary>
+    InsufficientMemory = 17,
+
     /// <summary>An unexpected exception occurred, which indicates a bug (EX_SOFTWARE in sysexits.h).</summary>
     InternalError = 70,
 }

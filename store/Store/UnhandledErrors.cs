@@ -37,6 +37,8 @@ static class UnhandledErrors
             cause = inner;
         if (cause is System.Security.Cryptography.CryptographicException && !File.Exists("/dev/urandom"))
             cause = new IOException("this command requires /dev/urandom; in a chroot, run: mount --bind /dev ROOT/dev");
+        if (cause is OutOfMemoryException)
+            cause = MemoryShortage.OfProcess(Allocators.Budget);
         var code = NodeExit.CodeOf(cause);
         var end =
             code != ExitCode.Failure || cause is BootException or Storage.StorageException

@@ -6,12 +6,14 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Store.Api.Maintenance;
 using Store.Node.Loop;
+using Store.Node.Memory;
 using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Http;
 using Store.Rpc.Pipeline;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.Engine;
+using Store.State.Quotas;
 using Store.State.Replicas;
 using Store.Telemetry.Throttling;
 
@@ -54,7 +56,8 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
             ?? (serializable ? null : node.Status.RecoveryText)
             ?? LeaderProblem(serializable)
             ?? (serializable ? null : SitesProblem())
-            ?? await RangeProblemAsync(serializable, http.RequestAborted);
+            ?? await RangeProblemAsync(serializable, http.RequestAborted)
+            ?? MemoryProblem(http.Request.Query);
         if (problem is null)
             HealthMetrics.Successes.Add();
         else
@@ -92,6 +95,18 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
 
     /// <summary>Readiness is not affected, because the other sites must be able to reach a waiting member.</summary>
     string? SitesProblem() => Role.AwaitsResume(node.View) ? $"WAITING FOR SITES: {MemberRole.ResumeAdvice}" : null;
+
+    /// <summary>
+    /// Reports a full state like a NOSPACE alarm. It does not fail the requests of Kubernetes probes, which exclude that
+    /// alarm or choose a consistency, because clients need the member to delete keys and compact.
+    /// </summary>
+    string? MemoryProblem(IQueryCollection query) =>
+        node.View is var view
+        && StatePressure.IsFull(view)
+        && !query["exclude"].Contains("NOSPACE")
+        && !query.ContainsKey("serializable")
+            ? $"STATE LIMIT: delete keys and compact, or {MemoryBudget.AdviceFor(view.ResidentBytes)}"
+            : null;
 
     string? LeaderProblem(bool serializable)
     {

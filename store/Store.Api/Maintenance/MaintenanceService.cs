@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Store.Api.Kv;
 using Store.Node.Loop;
 using Store.Node.Maintenance;
+using Store.Node.Memory;
 using Store.Node.Versioning;
 using Store.Protocol.Etcdserverpb;
 using Store.Raft;
@@ -55,7 +56,7 @@ public sealed class MaintenanceService(
             IsLearner = node.IsLearner,
             IsRecovering = raft.Recovery is RecoveryPhase.WaitingForQuorum or RecoveryPhase.CatchingUp,
             IsRebuilding = node.IsRebuilding,
-            IsMemoryFull = view.ResidentBytes >= StatePressure.MaxEntriesBytes(options.Memory.State),
+            IsMemoryFull = StatePressure.IsFull(view),
             StorageVersion = ServerVersion.EtcdStorage,
             DowngradeInfo = new(),
         };
@@ -72,6 +73,8 @@ public sealed class MaintenanceService(
             response.Errors.Add(recovery);
         else if (stateError == StoreError.MemberReplaying)
             response.Errors.Add(StatusMapping.ToStatus(stateError).Detail);
+        if (response.IsMemoryFull && call.Tenant is null)
+            response.NeededMemoryBudget = MemoryBudget.For(view.ResidentBytes).Bytes;
         if (response.IsMemoryFull)
             response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
         response.Alarms.AddRange(node.Alarms);

@@ -96,6 +96,10 @@ public sealed record BootedStorage(
                 {
                     await rebuild.PrepareAsync(data, e, cancellationToken);
                 }
+                catch (Exception e) when (MemoryShortage.IsCauseOf(e))
+                {
+                    throw MemoryShortage.OfDirectory(options);
+                }
             }
             foreach (var notice in data.Notices)
                 BootstrapLog.DataNotice(logger, notice);

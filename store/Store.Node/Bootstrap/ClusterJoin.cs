@@ -136,7 +136,10 @@ static class ClusterJoin
             if (list is not null && FeatureLevels.CheckCluster(list.FeatureLevel) is { } problem)
                 throw new BootException(problem, ExitCode.DataIncompatible);
             if (list is not null && FindSelf(list, options) is { } self)
+            {
+                MemoryShortage.RequireRoomToJoin(options.Memory, list.StateBytes, list.StateLimit);
                 return (list.ClusterId, self.Id, list.Members);
+            }
             await Task.Delay(PollInterval, time, cancellationToken);
         } while (time.GetElapsedTime(started) < PollTimeout);
         throw new BootException(

@@ -27,9 +27,17 @@ public sealed record PeerMemberList(
     /// <summary>The cluster's feature level. A member of etcd reports none.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
+    /// <summary>The memory of the cluster's state, or 0 if the peer does not report it.</summary>
+    public long StateBytes { get; init; }
+
+    /// <summary>The cluster's state limit, or 0 if the peer does not report it.</summary>
+    public long StateLimit { get; init; }
+
     const string LinearizableParameter = "linearizable",
         AppliedHeader = "X-Applied-Index",
-        CurrentHeader = "X-Linearizable";
+        CurrentHeader = "X-Linearizable",
+        StateHeader = "X-State-Bytes",
+        StateLimitHeader = "X-State-Limit";
 
     /// <summary>How long a peer waits for a quorum before it responds with the list that it has.</summary>
     static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(3);
@@ -55,6 +63,8 @@ public sealed record PeerMemberList(
         headers[PeerHeaders.Cluster] = PeerHeaders.Hex(clusterId);
         headers[PeerHeaders.FeatureLevel] = PeerHeaders.Hex(view.Cluster.FeatureLevel);
         headers[AppliedHeader] = PeerHeaders.Hex(view.Applied.Value);
+        headers[StateHeader] = PeerHeaders.Hex((ulong)view.ResidentBytes);
+        headers[StateLimitHeader] = PeerHeaders.Hex((ulong)view.Limits.StateBytes);
         return MemberListJson.Format(view.Cluster);
     }
 
@@ -85,6 +95,8 @@ public sealed record PeerMemberList(
                 FeatureLevel = uint.CreateSaturating(
                     Number(response, PeerHeaders.FeatureLevel) ?? FeatureLevels.Oldest
                 ),
+                StateBytes = long.CreateSaturating(Number(response, StateHeader) ?? 0),
+                StateLimit = long.CreateSaturating(Number(response, StateLimitHeader) ?? 0),
             };
             return (list, null);
         }

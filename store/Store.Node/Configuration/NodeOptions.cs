@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Store.Node.Memory;
 using Store.Raft;
+using Store.State.Membership;
 using Store.State.Replicas;
 using Store.State.StateMachines;
 using Store.Storage.Files;
@@ -101,6 +102,8 @@ public record NodeOptions
 
     public TimeSpan ElectionTimeout => TimeSpan.FromMilliseconds(ElectionTimeoutMs);
 
+    public MemberLimits Limits => new(Memory.State, Memory.StateCeiling, Math.Max(0, QuotaBytes));
+
     internal ReplicaOptions ToReplicaOptions(NodeId self)
     {
         var disk = DiskLayout.ForPath(WalDirectory ?? DataDirectory);
@@ -139,6 +142,7 @@ public record NodeOptions
             MaxResponseBytes = MaxReadResponseBytes,
             MaxDeletedKeys = Memory.DeletedKeys,
             MaxResidentBytes = Memory.State,
+            CeilingBytes = Memory.StateCeiling,
             ValueCacheBytes = Memory.Values,
             EventTailBytes = Memory.Events,
             MinLeaseTtlSeconds = (3 * ElectionTimeoutMs / 2 + 999) / 1000,

@@ -318,7 +318,7 @@ public sealed class ReplicaLoop : INode, IDisposable
         }
         catch (Exception e)
         {
-            if (e is not EngineException)
+            if (e is not (EngineException or OutOfMemoryException))
                 ReportUnappliedEntry();
             Failed(e);
         }

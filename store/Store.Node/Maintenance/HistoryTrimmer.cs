@@ -83,7 +83,7 @@ sealed class HistoryTrimmer(
     {
         var policy = new RetentionPolicy(
             MaxBytes(view),
-            options.Memory.State,
+            view.Limits.StateBytes,
             options.AutoCompactionMode != AutoCompactionMode.Off
         )
         {

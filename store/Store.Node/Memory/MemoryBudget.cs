@@ -24,8 +24,31 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     public static MemoryBudget Available { get; } =
         FromHeapLimit(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, MachineBytes());
 
+    /// <summary>The budget of a member that runs on this machine without a memory limit.</summary>
+    public static MemoryBudget Machine => new(MachineBytes(), IsLimit: false);
+
     /// <summary>The budget for commands that open a data directory without serving it.</summary>
     public static MemoryBudget Default { get; } = Available with { Bytes = Math.Max(Available.Bytes, MinBytes) };
+
+    /// <summary>
+    /// Returns the smallest budget, in round steps, that a state fills to at most 70%, above which an alert fires.
+    /// </summary>
+    /// <param name="logBytes">The size of a log that must be loaded together with the state.</param>
+    public static MemoryBudget For(long stateBytes, long logBytes = 0)
+    {
+        const long MaxBytes = 1L << 50;
+        var budget = new MemoryBudget(MinBytes);
+        while (budget.Bytes < MaxBytes && (budget.State / 10 * 7 < stateBytes || budget.Heap / 2 < logBytes))
+            budget = new MemoryBudget(budget.Bytes + (1L << (int)long.Log2(budget.Bytes)) / 4);
+        return budget;
+    }
+
+    /// <summary>Returns the remedy for a cluster whose state needs this much memory.</summary>
+    public static string AdviceFor(long stateBytes) =>
+        $"raise the memory budget of every member (--memory-budget, or the memory limit) to at least {For(stateBytes)}";
+
+    /// <summary>Returns the budget in the syntax of --memory-budget.</summary>
+    public override string ToString() => Bytes % (1024 * MiB) == 0 ? $"{Bytes >> 30}GiB" : $"{Bytes >> 20}MiB";
 
     /// <summary>Derives the budget from the runtime's heap limit.</summary>
     /// <param name="heap">
@@ -154,6 +177,12 @@ public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
     public long State =>
         (Heap - Headroom - 2 * Values - Events - Log - Clients - Responses - Connections - Peers - Diagnostics - Tokens)
         / 2;
+
+    /// <summary>
+    /// The size of the state at which the member stops, before an allocation fails on an arbitrary thread. Between
+    /// <see cref="State"/> and this size, the state lives on other shares, so that clients can still delete keys.
+    /// </summary>
+    public long StateCeiling => Math.Max(Heap / 2, 2 * State);
 
     /// <summary>
     /// The maximum number of keys that one command may delete. Each key needs a tombstone and an event.

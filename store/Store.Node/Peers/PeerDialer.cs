@@ -43,6 +43,9 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
     /// <summary>Returns this member's current view of the cluster.</summary>
     public Func<ClusterView> Cluster { get; init; } = () => ClusterView.Empty;
 
+    /// <summary>The limits that this member announces.</summary>
+    public MemberLimits? Limits { get; set; }
+
     /// <summary>Returns the upgraded connection, or the member's reason for rejecting it.</summary>
     /// <exception cref="IOException">No member responded.</exception>
     public async Task<DialResult> DialAsync(
@@ -61,6 +64,7 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         var hello = new PeerHandshake(channel, clusterId, self, to, ownPeerUrls, Cluster().Incarnation, dialBackNonce)
         {
             FeatureLevel = Cluster().FeatureLevel,
+            Limits = Limits,
         };
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(DialTimeout);

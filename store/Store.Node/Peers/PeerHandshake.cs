@@ -2,8 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Store.Node.Memory;
 using Store.Protocol;
 using Store.Raft;
+using Store.State.Membership;
 
 namespace Store.Node.Peers;
 
@@ -80,6 +82,9 @@ public sealed record PeerHandshake(
     /// <summary>The cluster's feature level, as far as the caller has applied the log.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
+    /// <summary>The sender's limits, or <c>null</c> if its version announces none.</summary>
+    public MemberLimits? Limits { get; init; }
+
     const string ChannelHeader = "X-Peer-Channel",
         ToHeader = "X-Raft-To",
         UrlsHeader = "X-PeerURLs",
@@ -93,6 +98,7 @@ public sealed record PeerHandshake(
             ("Sec-WebSocket-Version", "13"),
             (PeerHeaders.Key, key),
             .. PeerHeaders.Sender(ClusterId, From, Incarnation, FeatureLevel),
+            .. PeerHeaders.Announce(Limits),
             (ChannelHeader, Channel.ToString()),
             (ToHeader, PeerHeaders.Hex(To.Value)),
             (UrlsHeader, string.Join(',', PeerUrls.Select(Uri.EscapeDataString))),
@@ -109,6 +115,7 @@ public sealed record PeerHandshake(
             ? new(channel, clusterId, from, new(to), ParseUrls(header(UrlsHeader) ?? ""), incarnation, nonce)
             {
                 FeatureLevel = level,
+                Limits = PeerHeaders.ParseLimits(header),
             }
             : null;
 
@@ -126,6 +133,9 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
     /// <summary>The cluster's feature level, as far as the member has applied the log.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Oldest;
 
+    /// <summary>The sender's limits, or <c>null</c> if its version announces none.</summary>
+    public MemberLimits? Limits { get; init; }
+
     /// <summary>Returns the response headers.</summary>
     /// <param name="key">The request's Sec-WebSocket-Key.</param>
     public (string Name, string Value)[] Headers(string key) =>
@@ -134,6 +144,7 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
                 ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", ComputeAcceptKey(key))]
                 : new[] { ("Cache-Control", "no-store") },
             .. PeerHeaders.Sender(ClusterId, Member, Incarnation, FeatureLevel),
+            .. PeerHeaders.Announce(Limits),
             (ResultHeader, Result.ToString()),
         ];
 
@@ -150,6 +161,7 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
             )
             {
                 FeatureLevel = level,
+                Limits = PeerHeaders.ParseLimits(header),
             }
             : null;
 
@@ -171,7 +183,8 @@ public static class PeerHeaders
         FeatureLevel = "X-Feature-Level";
 
     const string From = "X-Server-From",
-        Incarnation = "X-Peer-Incarnation";
+        Incarnation = "X-Peer-Incarnation",
+        Limits = "X-Peer-Limits";
 
     public static (string, string)[] Upgrade =>
         [("Connection", "Upgrade"), ("Upgrade", "websocket"), (Protocol, PeerHandshake.Protocol)];
@@ -192,6 +205,19 @@ public static class PeerHeaders
         && ParseHex(header(Incarnation)) is { } incarnation
         && ParseHex(header(FeatureLevel)) is <= uint.MaxValue and var level
             ? (clusterId, new NodeId(member), incarnation, (uint)level)
+            : null;
+
+    /// <summary>Returns the optional header with a member's limits, which version 0.1.0 ignores.</summary>
+    public static (string, string)[] Announce(MemberLimits? limits) =>
+        limits is null ? [] : [(Limits, $"{limits.StateBytes:x}-{limits.CeilingBytes:x}-{limits.QuotaBytes:x}")];
+
+    /// <summary>Returns <c>null</c> if the header is missing, or has limits that no member can have.</summary>
+    public static MemberLimits? ParseLimits(Func<string, string?> header) =>
+        header(Limits)?.Split('-').Select(ParseHex).ToList()
+            is [{ } state, <= MemberLimits.Unlimited and var ceiling, <= long.MaxValue and var quota, ..]
+        && state >= (ulong)new MemoryBudget(MemoryBudget.MinBytes).State
+        && state <= ceiling
+            ? new MemberLimits((long)state, (long)ceiling, (long)quota)
             : null;
 
     public static string Hex(ulong number) => number.ToString("x", CultureInfo.InvariantCulture);

@@ -208,6 +208,7 @@ sealed class PeerLink : IAsyncDisposable
     {
         var since = network.Time.GetTimestamp();
         await using var stream = result.Stream!;
+        network.LimitsAnnounced(Id, result.Response.Limits);
         InlineCompletions.Enable(result.Socket!);
         var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);
         using var connection = new PeerConnection(network, Id, input, stream);

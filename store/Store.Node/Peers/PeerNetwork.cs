@@ -66,6 +66,16 @@ sealed class PeerNetwork : IAsyncDisposable
     /// </summary>
     public long MaxOutboxBytes { get; init; } = MemoryBudget.Default.PeerOutbox;
 
+    /// <inheritdoc cref="PeerDialer.Limits"/>
+    public MemberLimits? Limits
+    {
+        get => Dialer.Limits;
+        init => Dialer.Limits = value;
+    }
+
+    /// <summary>The callback for the limits in a peer's handshake. It must be set before the first peer is added.</summary>
+    public Action<NodeId, MemberLimits?> LimitsAnnounced { get; set; } = (_, _) => { };
+
     internal PeerDialer Dialer { get; }
 
     internal DialBackCoordinator DialBacks { get; }

@@ -51,6 +51,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         var response = new HandshakeResponse(rejection, network.ClusterId, network.Self, network.Cluster.Incarnation)
         {
             FeatureLevel = network.Cluster.FeatureLevel,
+            Limits = network.Limits,
         };
         foreach (var (name, value) in response.Headers(headers[PeerHeaders.Key].ToString()))
             http.Response.Headers[name] = value;
@@ -95,6 +96,8 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             await closed.CancelAsync();
             return;
         }
+        if (link is not null)
+            network.LimitsAnnounced(hello.From, hello.Limits);
         InlineCompletions.Enable(http.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
         var certificate = http.Connection.ClientCertificate;
         using var connection = new PeerConnection(network, hello.From, transport.Input, stream);

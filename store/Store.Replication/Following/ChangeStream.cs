@@ -66,7 +66,7 @@ sealed class ChangeStream(
                 CopiedBytes = progress.CopiedBytes + batch.Changes.Length,
                 SyncedTimeMs = isLast ? startedMs : progress.SyncedTimeMs,
             };
-            await writer.WriteAsync(batch, progress);
+            await WriteAsync(batch, progress);
             if (isLast)
                 return;
         }
@@ -90,7 +90,30 @@ sealed class ChangeStream(
             if (IsCurrent(pulled))
                 await target.DelayAsync(pulled.Batch.Changes.IsEmpty ? IdleInterval : PullInterval, canceled);
         }
-        return writer.Current.Link is not { Intent: LinkIntent.SwitchOver } link || await SwitchOverAsync(link);
+        if (writer.Current.Link is not { Intent: LinkIntent.SwitchOver } link)
+            return true;
+        try
+        {
+            return await SwitchOverAsync(link);
+        }
+        catch (ReplicationException e) when (e.Problem.Reason == ProblemReason.InsufficientMemory)
+        {
+            // Retrying would keep the source fenced until an administrator adds memory.
+            return await FailAsync(link, e.Problem);
+        }
+    }
+
+    async Task WriteAsync(ChangeBatch batch, LinkProgress progress)
+    {
+        try
+        {
+            await writer.WriteAsync(batch, progress);
+        }
+        catch (ReplicationException e) when (e.Problem.Reason == ProblemReason.InsufficientMemory)
+        {
+            var shortage = target.Capacity.DescribeShortage(target.View, writer.Tenant, info);
+            throw new ReplicationException(shortage.Reason, shortage.Message, e);
+        }
     }
 
     async Task<bool> SwitchOverAsync(Link link)
@@ -125,9 +148,8 @@ sealed class ChangeStream(
     }
 
     Problem? FindObstacle() =>
-        writer.Current.IsPermanent
-            ? PromotionChecks.Obstacles(target.View, target.Capacity).FirstOrDefault()
-            : target.Capacity.CheckQuota(target.View.LiveBytes);
+        (writer.Current.IsPermanent ? PromotionChecks.Obstacles(target.View, target.Capacity).FirstOrDefault() : null)
+        ?? target.Capacity.CheckWritable(target.View, writer.Tenant);
 
     async Task<bool> FailAsync(Link link, Problem problem)
     {
@@ -176,7 +198,7 @@ sealed class ChangeStream(
         if (pulled.HasStalenessMs)
             syncedMs = started.WallMs - pulled.StalenessMs;
         if (request.WithMetadata || !batch.Changes.IsEmpty || batch.Auth is not null)
-            await writer.WriteAsync(batch, ProgressOf(pulled));
+            await WriteAsync(batch, ProgressOf(pulled));
         if (request.WithMetadata)
             metadataDueMs = started.MonotonicMs + Math.Max(MetadataIntervalMs, batch.Leases.Count / LeasesPerMs);
         request.AfterRevision = batch.Revision;

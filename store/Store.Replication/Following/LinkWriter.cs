@@ -34,7 +34,11 @@ sealed class LinkWriter(IChangeTarget target, LinkState opened, CancellationToke
         step.Link = opened.Link.Id;
         step.Sequence = ++sequence;
         canceled.ThrowIfCancellationRequested();
-        if (await target.ProposeAsync(new() { Step = step }, canceled) is not StoreError.None and var error)
+        var error = await target.ProposeAsync(new() { Step = step }, canceled);
+        // Such a step is rejected before it is proposed, so the session can continue.
+        if (error == StoreError.StateMemoryFull)
+            sequence--;
+        if (error != StoreError.None)
             throw Rejected(error);
     }
 

@@ -3,6 +3,7 @@ using Store.Api;
 using Store.Api.Tenants;
 using Store.Node.Configuration;
 using Store.Node.Loop;
+using Store.Node.Memory;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
@@ -28,7 +29,7 @@ public sealed class NodeTarget(
 
     public StateView View => node.View;
 
-    public Capacity Capacity => new(Math.Max(0, options.QuotaBytes), freeDiskBytes());
+    public Capacity Capacity => new(View.Limits.QuotaBytes, freeDiskBytes()) { MemoryAdvice = MemoryBudget.AdviceFor };
 
     /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);

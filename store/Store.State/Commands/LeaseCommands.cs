@@ -20,7 +20,7 @@ static class LeaseCommands
             {
                 Operation = Operation.LeaseGrant,
                 FeatureLevel = FeatureLevels.First,
-                Prepare = (command, settings) => CompleteGrant(command.LeaseGrant, settings),
+                Prepare = PrepareGrant,
                 Growth = AddsEntries,
                 IsLeaderOnly = false,
                 Validate = (command, _) =>
@@ -58,8 +58,11 @@ static class LeaseCommands
             ClusterCommands.Local(Operation.LeaseCheckpoint, isLeaderOnly: true, Anyone, Checkpoint),
         ];
 
-    static void CompleteGrant(LeaseGrantRequest grant, ProposalSettings settings)
+    static void PrepareGrant(Command command, ProposalSettings settings)
     {
+        // A tenant whose keys fill its memory allowance still needs a few leases, for example to elect who deletes them.
+        command.MemoryBytes += command.MemoryBytes / 64;
+        var grant = command.LeaseGrant;
         grant.TTL = Math.Max(grant.TTL, settings.MinLeaseTtlSeconds);
         if (grant.ID == 0)
             grant.ID = settings.NewLeaseId.Value;

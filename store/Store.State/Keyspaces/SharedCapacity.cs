@@ -35,5 +35,9 @@ public readonly record struct SharedCapacity(long Total, long Used)
             ? EffectiveLimits.None
             : Math.Min(LeftTo(usage.ResidentBytes) / 2, AllowanceOf(usage.ResidentBytes, tenants.All.Length));
 
+    /// <summary>Returns the capacity at which <see cref="MemoryAllowanceOf"/> reaches a tenant's usage.</summary>
+    public static long MemoryNeededFor(long own, long others, TenantDirectory tenants) =>
+        Math.Max(others + 2 * own, Math.Min((others + own) / 3 * 4, others + own * (tenants.All.Length + 1)));
+
     long LeftTo(long own) => Math.Max(0, Total - Used + own);
 }

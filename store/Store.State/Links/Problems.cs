@@ -26,8 +26,8 @@ public static class Problems
     internal static Problem OverQuota(long bytes, long available) =>
         Of(
             ProblemReason.InsufficientQuota,
-            $"the data takes {MiB(bytes)}, but this cluster has room for only {MiB(available)}; raise its"
-                + " --quota-backend-bytes"
+            $"the data needs {MiB(bytes)}, but this cluster has room for only {MiB(available)}; raise"
+                + $" --quota-backend-bytes of every member by more than {MiB(bytes - available)}"
         );
 
     internal static string MiB(long bytes) => FormattableString.Invariant($"{bytes / (double)(1 << 20):0.0} MiB");

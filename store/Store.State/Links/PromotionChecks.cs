@@ -51,6 +51,7 @@ public static class PromotionChecks
                 survey.Duplicate
                 ?? LinkLevels.CheckSwitchover(view, primary)
                 ?? Obstacles(view, capacity).FirstOrDefault()
+                ?? capacity.CheckWritable(view)
             ) is
             { } problem
         )
@@ -83,6 +84,7 @@ public static class PromotionChecks
     /// <summary>Returns why a shadow cannot replace etcd, or <c>null</c> if it can.</summary>
     public static Problem? CheckShadowSwitchover(StateView view, Capacity capacity) =>
         Obstacles(view, capacity).FirstOrDefault()
+        ?? capacity.CheckWritable(view)
         ?? view.Replication.Cluster switch
         {
             { Problem: { } problem } => problem,

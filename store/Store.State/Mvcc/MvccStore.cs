@@ -287,7 +287,14 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// </summary>
     /// <param name="deletedUpTo">See <see cref="Compactor.DeletedUpTo"/>.</param>
     /// <param name="attachKey">Receives the lease ID and the key of each live key that has a lease.</param>
-    public void Restore(in StateMetadata state, long deletedUpTo, ulong generation, Action<long, byte[]> attachKey)
+    /// <exception cref="StateTooLargeException">The index needs more than <paramref name="maxBytes"/>.</exception>
+    public void Restore(
+        in StateMetadata state,
+        long deletedUpTo,
+        ulong generation,
+        long maxBytes,
+        Action<long, byte[]> attachKey
+    )
     {
         Revision = state.Revision;
         Space = state.Space;
@@ -295,7 +302,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         Points = RevisionMap.Load(storage.Engine, MetaKeys.CompactionPoints, state.Compacted);
         Floors = RevisionMap.Load(storage.Engine, MetaKeys.HistoryFloors, state.Compacted);
         var from = Array.Empty<byte>();
-        if (SavedIndex.Read(storage.Engine.ReadSaved(), (deletedUpTo, Revision), generation) is { } saved)
+        if (SavedIndex.Read(storage.Engine.ReadSaved(), (deletedUpTo, Revision), generation, maxBytes) is { } saved)
         {
             SavedIndexRevision = saved.Revision;
             index.Load(saved.Leaves);
@@ -316,8 +323,9 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
             // A restored chain of backups has hours of compacted history, which need not fit into memory.
             if (old is not null && id.Main.Value < Floors.Lowest)
                 Trim(fields.Key, Floors.Lowest);
+            StateTooLargeException.ThrowIfAbove(ResidentBytes, maxBytes);
         }
-        var restored = new RestoredKeys(attachKey, Floors.Lowest, []);
+        var restored = new RestoredKeys(attachKey, Floors.Lowest, maxBytes, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
         ResidentBytes = restored.ResidentBytes;
         HistoryBytes = restored.HistoryBytes;
@@ -481,7 +489,8 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
     /// <param name="compactedKeys">
     /// Receives the keys whose history has been compacted since the index was saved.
     /// </param>
-    struct RestoredKeys(Action<long, byte[]> attachKey, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
+    struct RestoredKeys(Action<long, byte[]> attachKey, long compacted, long maxBytes, List<byte[]> compactedKeys)
+        : IEntryVisitor
     {
         public readonly List<byte[]> Compacted => compactedKeys;
 
@@ -493,6 +502,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         {
             ResidentBytes += ResidentCost.ForKey(entry);
             HistoryBytes += ResidentCost.ForHistory(entry);
+            StateTooLargeException.ThrowIfAbove(ResidentBytes, maxBytes);
             if (entry.Change.Lease != 0)
                 attachKey(entry.Change.Lease, entry.Key);
             if (entry.IsRemovedByCompaction(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)

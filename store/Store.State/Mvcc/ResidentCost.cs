@@ -24,7 +24,7 @@ static class ResidentCost
     /// The memory cost of one older revision of a key that has not been compacted. Older revisions are stored in an
     /// array that grows by doubling.
     /// </summary>
-    const int OlderRevision = OlderRow.Bytes * 3 / 2;
+    public const int OlderRevision = OlderRow.Bytes * 3 / 2;
 
     /// <summary>The cost of a lease, its node in the table, and the leader's expiry and checkpoint timers.</summary>
     public const int Lease = 384;

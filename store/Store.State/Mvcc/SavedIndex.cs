@@ -68,7 +68,8 @@ static class SavedIndex
     public static (List<IndexNode> Leaves, long Revision)? Read(
         IEnumerable<byte[]> chunks,
         (long From, long To) usable,
-        ulong generation = 0
+        ulong generation = 0,
+        long maxBytes = long.MaxValue
     )
     {
         using var enumerator = chunks.GetEnumerator();
@@ -83,10 +84,13 @@ static class SavedIndex
         if (revision < usable.From || revision > usable.To)
             return null;
         var leaves = new List<IndexNode>((int)count);
+        var bytes = 0L;
         while (leaves.Count < count)
         {
             if (!enumerator.MoveNext())
                 return null;
+            bytes += enumerator.Current.Length;
+            StateTooLargeException.ThrowIfAbove(bytes, maxBytes);
             ReadLeaves(enumerator.Current, leaves);
         }
         return (leaves, revision);

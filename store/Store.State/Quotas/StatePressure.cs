@@ -5,7 +5,7 @@ namespace Store.State.Quotas;
 
 /// <summary>
 /// Computes thresholds for <see cref="StateView.ResidentBytes"/>. The limit passed to each method is
-/// <see cref="StateOptions.MaxResidentBytes"/>.
+/// the state limit in <see cref="StateView.Limits"/>.
 /// </summary>
 public static class StatePressure
 {
@@ -14,6 +14,14 @@ public static class StatePressure
     /// is reserved for updates to existing keys, because Kubernetes must update a key before it requests a compaction.
     /// </summary>
     public static long MaxEntriesBytes(long limit) => limit - limit / 8;
+
+    /// <summary>Returns whether even root cannot add keys.</summary>
+    public static bool IsFull(StateView view)
+    {
+        var threshold = MaxEntriesBytes(view.Limits.StateBytes);
+        return view.ResidentBytes >= threshold
+            && view.ResidentBytes >= threshold + ToleranceFor(view, view.Limits.StateBytes, tenant: 0, threshold);
+    }
 
     /// <summary>
     /// Returns whether memory and disks have room for compacted history. Otherwise, a compaction must free its space at
@@ -71,10 +79,14 @@ public static class StatePressure
     /// </param>
     internal static long ToleranceFor(StateView view, long limit, uint tenant, long threshold)
     {
-        var own = view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
+        var own = MemoryOf(view, tenant);
         var unused = tenant == 0 ? 1 : Math.Max(0, 1 - 2.0 * own * view.HistoryMemory.Count / view.ResidentBytes);
         return Math.Min(view.HistoryMemory.Values.Sum(), (long)(unused * (limit + MaxTolerance(limit) - threshold)));
     }
+
+    /// <summary>Returns the memory of a tenant's keys, leases and history.</summary>
+    internal static long MemoryOf(StateView view, uint tenant) =>
+        view.UsageOf(tenant).ResidentBytes + view.HistoryMemory.GetValueOrDefault(tenant);
 
     internal static long MaxTolerance(long limit) => limit / 4;
 

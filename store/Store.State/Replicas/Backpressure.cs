@@ -1,3 +1,4 @@
+using Store.Raft;
 using Store.Raft.Consensus;
 using Store.Raft.Messages;
 using Store.State.Quotas;
@@ -17,7 +18,9 @@ sealed class Backpressure(
     LogRetention retention,
     ProposalTracker proposals,
     TurnQueue turns,
-    FollowerLag followers
+    FollowerLag followers,
+    MemoryReserve reserve,
+    Action<NodeId> droppedForMemory
 )
 {
     /// <summary>The proposals forwarded by other members that are waiting for space in this leader's log.</summary>
@@ -55,7 +58,9 @@ sealed class Backpressure(
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !leader.IsSelf)
             return false;
-        var admitted = Where(propose, IsWithinMemoryLimit);
+        var admitted = Where(propose, entry => IsWithinMemoryLimit(entry) || reserve.TryAdmit(propose.From, entry.Data));
+        if (admitted.Entries.Count < propose.Entries.Count)
+            droppedForMemory(propose.From);
         if (deferred.Count == 0 && !IsLogFull)
             Submit(admitted);
         // Each member limits the size of its own pending proposals. This queue can therefore reach its limit only if
@@ -116,10 +121,10 @@ sealed class Backpressure(
     /// from a lagging follower was validated against outdated state.
     /// </summary>
     bool IsWithinMemoryLimit(ProposedEntry entry) =>
-        state.View.ResidentBytes <= options.State.MaxResidentBytes
+        state.View.ResidentBytes <= state.View.Limits.StateBytes
         || !state.Machine.WouldExceedMemoryLimit(
             entry.Data,
-            StatePressure.MaxTolerance(options.State.MaxResidentBytes)
+            StatePressure.MaxTolerance(state.View.Limits.StateBytes)
         );
 
     static Message.Propose Where(Message.Propose propose, Func<ProposedEntry, bool> keeps) =>

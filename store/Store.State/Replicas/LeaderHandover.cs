@@ -5,7 +5,7 @@ namespace Store.State.Replicas;
 
 /// <summary>
 /// Chooses a successor and transfers leadership when this member must not remain the leader, because it is being
-/// removed or its state must be replaced.
+/// removed, its state must be replaced, or it has too little memory for another member's writes.
 /// </summary>
 sealed class LeaderHandover(
     RaftNode raft,
@@ -26,6 +26,7 @@ sealed class LeaderHandover(
     NodeId lastTarget;
 
     long nextCorruptAttemptTick;
+    long nextYieldTick;
 
     /// <summary>
     /// Transfers leadership to the most suitable voter. Returns <c>false</c> if there is no eligible target.
@@ -69,6 +70,18 @@ sealed class LeaderHandover(
             return;
         nextCorruptAttemptTick = state.IsHalted ? clock.Now : clock.After(DegradedRetryMilliseconds);
         TransferTo(target.Id);
+    }
+
+    /// <summary>
+    /// Transfers leadership to a member whose proposals this leader must drop. That member then proposes them again,
+    /// instead of letting them time out.
+    /// </summary>
+    public void YieldTo(NodeId member)
+    {
+        if (clock.Now < nextYieldTick || !raft.Status.TransferTarget.IsNone || IsSuspect(member))
+            return;
+        nextYieldTick = clock.After(DegradedRetryMilliseconds);
+        TransferTo(member);
     }
 
     bool IsHealthier(NodeId member) => state.IsHalted ? !reports.ReportsHalt(member) : !IsSuspect(member);

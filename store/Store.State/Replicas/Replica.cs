@@ -11,7 +11,9 @@ using Store.State.Auth;
 using Store.State.Commands;
 using Store.State.Engine;
 using Store.State.Leases;
+using Store.State.Membership;
 using Store.State.Mvcc;
+using Store.State.Quotas;
 using Store.State.StateMachines;
 using Store.State.Time;
 
@@ -48,6 +50,8 @@ public sealed class Replica
     readonly StateRebuilder rebuilder;
     readonly MembershipChanges changes;
     readonly ProposalTracker proposals;
+    readonly ClusterLimits limits;
+    readonly MemoryReserve reserve;
     readonly Backpressure backpressure;
     readonly RevisionTimeRecorder revisionTimes;
     readonly LeaderDuties duties;
@@ -84,7 +88,9 @@ public sealed class Replica
         changes = new MembershipChanges(options, raft, this.state, leader, peers, integrity.Handover);
         var turns = new TurnQueue(options, raft, clock, this.state, followers);
         proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, turns, replies);
-        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns, followers);
+        limits = new ClusterLimits(this.state);
+        reserve = new MemoryReserve(this.state);
+        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns, followers, reserve, OnProposalDropped);
         revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
         duties = new LeaderDuties(options, clock, this.state, leader, removal, proposer, integrity, revisionTimes);
 
@@ -204,7 +210,9 @@ public sealed class Replica
     public void Propose(ulong requestId, ReadOnlyMemory<byte> command)
     {
         Invariant.Require(requestId != 0);
-        var rejection = State.WouldExceedMemoryLimit(command) ? StoreError.StateMemoryFull : CheckCanPropose();
+        var rejection = CheckCanPropose();
+        if (rejection == StoreError.None && State.WouldExceedMemoryLimit(command))
+            rejection = reserve.TryAdmit(options.Raft.Id, command) ? StoreError.None : StoreError.StateMemoryFull;
         if (rejection == StoreError.None)
             proposals.Add(requestId, command);
         else
@@ -275,6 +283,8 @@ public sealed class Replica
         duties.Tick();
         integrity.Tick();
         removal.Tick();
+        reserve.Tick();
+        hasUnpublishedView |= limits.Update();
     }
 
     /// <summary>
@@ -319,6 +329,13 @@ public sealed class Replica
     /// <see cref="ReportUnreachable"/> is called.
     /// </summary>
     public void ReportConnected(NodeId id) => peers.OnConnected(id);
+
+    /// <summary>Reports the limits that a member has announced, or <c>null</c> if its version announces none.</summary>
+    public void ReportLimits(NodeId id, MemberLimits? announced)
+    {
+        limits.OnAnnounced(id, announced);
+        hasUnpublishedView |= limits.Update();
+    }
 
     public void ReportUnreachable(NodeId id)
     {
@@ -370,6 +387,7 @@ public sealed class Replica
     public void Restored(StateMachine restored)
     {
         state.CompleteRestore(restored);
+        limits.Update();
         proposals.OnRestored();
         raft.Applied(restored.Applied);
         retention.EngineFlushed(restored.Applied);
@@ -393,7 +411,11 @@ public sealed class Replica
     {
         try
         {
-            return !state.IsCorrupt && State.CompactBatch(maxRows, upTo);
+            var before = state.View;
+            var hasMore = !state.IsCorrupt && State.CompactBatch(maxRows, upTo);
+            // A full member applies few entries, so it must not wait for the next one to report the freed memory.
+            hasUnpublishedView |= state.View != before && StatePressure.IsFull(before);
+            return hasMore;
         }
         catch (EngineException e) when (e.IsCorruption)
         {
@@ -427,6 +449,12 @@ public sealed class Replica
     {
         var error = RequestError;
         return error == StoreError.None && backpressure.IsOverloaded ? StoreError.TooManyRequests : error;
+    }
+
+    void OnProposalDropped(NodeId proposer)
+    {
+        if (limits.AreIgnoredBy(proposer))
+            integrity.Handover.YieldTo(proposer);
     }
 
     void ObserveLeader()

@@ -10,6 +10,7 @@ using Store.State.Engine;
 using Store.State.Integrity;
 using Store.State.Keyspaces;
 using Store.State.Leases;
+using Store.State.Membership;
 using Store.State.Mvcc;
 using Store.State.Quotas;
 using Store.State.Requests;
@@ -42,6 +43,7 @@ public sealed class StateMachine
     readonly ProposalSettings settings;
     readonly HashHistory hashHistory = new();
     volatile Entry? applying;
+    MemberLimits limits;
 
     // The remaining fields are replaced when a standby discards its data.
     volatile ViewSources published;
@@ -53,6 +55,8 @@ public sealed class StateMachine
     {
         this.engine = engine;
         this.options = options;
+        OwnLimits = new MemberLimits(options.MaxResidentBytes, options.CeilingBytes, Math.Max(0, options.QuotaBytes));
+        limits = OwnLimits;
         responses = new ResponseMemoryLimit(options.MaxResponseBytes);
         settings = new ProposalSettings(
             options.SliceKeys,
@@ -69,7 +73,17 @@ public sealed class StateMachine
     /// Opens the state stored in the engine, or creates an empty state, and builds the key index from the rows.
     /// </summary>
     /// <exception cref="StateFormatException">The state was written in an unsupported format.</exception>
+    /// <exception cref="StateTooLargeException">The state exceeds <see cref="StateOptions.CeilingBytes"/>.</exception>
     public static StateMachine Open(IKeyValueEngine engine, StateOptions options) => new(engine, options);
+
+    internal MemberLimits OwnLimits { get; }
+
+    /// <summary>Publishes a view with other <see cref="StateView.Limits"/>, which affect only proposals.</summary>
+    public void SetLimits(MemberLimits smallest)
+    {
+        limits = smallest;
+        Publish();
+    }
 
     /// <summary>
     /// The index of the last applied entry. The index and the term are stored in the same engine batch as the entry's
@@ -143,12 +157,12 @@ public sealed class StateMachine
     /// </summary>
     /// <param name="command">The encoded command.</param>
     /// <param name="tolerance">
-    /// The number of bytes by which the state may exceed <see cref="StateOptions.MaxResidentBytes"/>. Tenants get half,
-    /// so that the rest remains for root and for small tenants.
+    /// The number of bytes by which the state may exceed its limit. Tenants get half, so that the rest remains for root
+    /// and for small tenants.
     /// </param>
     internal bool WouldExceedMemoryLimit(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
-        var limit = options.MaxResidentBytes;
+        var limit = limits.StateBytes;
         var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(limit);
         var limitsTenants = View.Auth.Tenants.IsInUse && StatePressure.IsHistoryScarce(View, limit);
         if ((hasCapacity && !limitsTenants) || LoggedCommand.TryRead(command) is not { } decoded)
@@ -164,6 +178,14 @@ public sealed class StateMachine
         return View.ResidentBytes
             >= threshold + Math.Max(granted, StatePressure.ToleranceFor(View, limit, tenant, threshold));
     }
+
+    /// <inheritdoc cref="ReserveClaim.Of" path="/summary"/>
+    internal ReserveClaim? ClaimOf(Command command) =>
+        ReserveClaim.Of(
+            state.Store,
+            command,
+            hasRoomAfterCompaction: View.ResidentBytes - View.HistoryBytes < View.SharedMemory.Total
+        );
 
     /// <summary>
     /// Fills in the fields of a command that depend on this member's options: the limits, history retention, the slice
@@ -323,7 +345,7 @@ public sealed class StateMachine
         options.RetainsHistory
         && (
             View.Auth.TenantOf(command.Username) is not null
-            || StatePressure.CanRetainHistory(View, options.MaxResidentBytes)
+            || StatePressure.CanRetainHistory(View, View.Limits.StateBytes)
         );
 
     ViewSources CreateSources() => new(engine, options.EventTailBytes, options.ValueCacheBytes);
@@ -359,6 +381,7 @@ public sealed class StateMachine
             HistoryFloors = never,
             Usage = ImmutableDictionary<uint, KeyspaceUsage>.Empty,
             Replication = state.Links.View,
+            Limits = limits,
         };
         published.ReplaceWith(next);
         published.Engine.Revoke();
@@ -386,7 +409,9 @@ public sealed class StateMachine
         hashHistory.Add(Applied, stored.Hash);
         state.Times.Restore(new(stored.Revision));
         state.Quota.RejectedCost = stored.RejectedCost;
-        state.Store.Restore(stored, compactor.DeletedUpTo, state.Links.View.Record.Generation, AttachKey);
+        var generation = state.Links.View.Record.Generation;
+        var indexBytes = options.CeilingBytes - ResidentCost.Total(0, state.Leases.Count, state.Auth.View.Bytes);
+        state.Store.Restore(stored, compactor.DeletedUpTo, generation, indexBytes, AttachKey);
         compactor.RestoreSpans();
         state.Usage.Restore(engine, state.Store.Reader.Root, state.Leases);
         Publish();
@@ -436,9 +461,10 @@ public sealed class StateMachine
             HistoryFloors = state.Store.Floors,
             Locks = state.Slices.Locks is { Incomplete: not null } locks ? locks : null,
             Usage = state.Usage.Saved,
+            Limits = limits,
             SharedData = new SharedCapacity(options.QuotaBytes, state.Quota.LiveBytes),
             SharedMemory = new SharedCapacity(
-                StatePressure.MaxEntriesBytes(options.MaxResidentBytes),
+                StatePressure.MaxEntriesBytes(limits.StateBytes),
                 state.TenantQuota.LiveResidentBytes
             ),
             HistoryMemory = state.HistoryMemory.Snapshot(state.Auth.View.Tenants, state.Store.Reader.Root),

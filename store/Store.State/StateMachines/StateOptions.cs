@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Store.Protocol.Replicated;
+using Store.State.Membership;
 
 namespace Store.State.StateMachines;
 
@@ -32,7 +33,10 @@ public sealed record StateOptions
     /// The limit for <see cref="StateView.ResidentBytes"/>. Commands that would exceed it are rejected before they are
     /// proposed.
     /// </summary>
-    public long MaxResidentBytes { get; init; } = long.MaxValue / 2;
+    public long MaxResidentBytes { get; init; } = MemberLimits.Unlimited;
+
+    /// <summary>The <see cref="StateView.ResidentBytes"/> above which a stored state is not loaded.</summary>
+    public long CeilingBytes { get; init; } = MemberLimits.Unlimited;
 
     /// <summary>The maximum memory for the response to one command, in bytes.</summary>
     public long MaxResponseBytes { get; init; } = 128 << 20;

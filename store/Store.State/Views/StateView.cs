@@ -121,6 +121,9 @@ public sealed class StateView
     /// </summary>
     public long ResidentBytes { get; internal init; }
 
+    /// <summary>The limits of the smallest member that this member knows of.</summary>
+    public MemberLimits Limits { get; internal init; } = MemberLimits.None;
+
     /// <summary>The part of <see cref="ResidentBytes"/> that compaction can free.</summary>
     public long HistoryBytes { get; internal init; }
 

@@ -18,15 +18,24 @@ sealed class MemberFlagOptions(IReadOnlyList<Option> options)
         new([.. FlagTable.Settings.Select(flag => Create(flag, hidden: !names.Contains(flag.Name)))]);
 
     /// <summary>
-    /// Returns the server options that result from the specified flags, ignoring environment variables.
+    /// Returns the server options that result from the specified flags, ignoring environment variables. The memory
+    /// budget may exceed that of this command, which can run in a smaller container than the member.
     /// </summary>
-    public ServerOptions Read(ParseResult parsed) =>
-        CommandLine.Read(
+    public ServerOptions Read(ParseResult parsed)
+    {
+        var flags = (
             from option in options
             let result = parsed.GetResult(option)
             where result is { Implicit: false }
             select result.Tokens is [.., var last] ? $"{option.Name}={last.Value}" : option.Name
-        );
+        ).ToLookup(flag => flag.StartsWith($"--{MemoryFlags.Budget}=", StringComparison.Ordinal));
+        var member = CommandLine.Read(flags[false]);
+        var budget = MemoryFlags.Specified(FlagValues.Parse([.. flags[true]], _ => null));
+        return member with { Memory = budget ?? member.Memory };
+    }
+
+    public bool IsSpecified(ParseResult parsed, string flag) =>
+        parsed.IsSpecified(options.Single(option => option.Name == $"--{flag}"));
 
     static Option Create(Flag flag, bool hidden)
     {

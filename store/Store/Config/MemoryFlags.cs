@@ -8,7 +8,7 @@ namespace Store.Config;
 /// <summary>Defines the flags that limit the member's memory use.</summary>
 static class MemoryFlags
 {
-    const string Budget = "memory-budget";
+    public const string Budget = "memory-budget";
 
     /// <summary>
     /// The upper bound for --max-request-bytes. It ensures that one peer frame can carry an AppendEntries message with
@@ -45,16 +45,25 @@ static class MemoryFlags
                 $"the memory limit of {available.Bytes >> 20}MiB is below the minimum of {minimum}; raise the"
                     + " container's memory limit"
             );
-        var bytes = flags[Budget].Size;
-        if (bytes is not 0 and < MemoryBudget.MinBytes)
-            throw new ConfigurationException($"--{Budget} must be at least {minimum}, not {flags[Budget].Text}");
-        if (bytes > available.Bytes)
+        var budget = Specified(flags) ?? available;
+        if (budget.Bytes > available.Bytes)
             throw new ConfigurationException(
                 $"--{Budget} {flags[Budget].Text} exceeds the memory available to this process"
                     + $" ({available.Bytes >> 20}MiB); lower it or raise the container's memory limit"
             );
-        return bytes == 0 ? available : new(bytes);
+        return budget;
     }
+
+    /// <summary>Returns the budget in the flags, or <c>null</c> if they leave it to the environment.</summary>
+    public static MemoryBudget? Specified(FlagValues flags) =>
+        flags[Budget].Size switch
+        {
+            0 => null,
+            < MemoryBudget.MinBytes => throw new ConfigurationException(
+                $"--{Budget} must be at least {FlagSyntax.Size(MemoryBudget.MinBytes)}, not {flags[Budget].Text}"
+            ),
+            var bytes => new MemoryBudget(bytes),
+        };
 
     public static int RequestBytes(FlagValues flags, MemoryBudget memory)
     {

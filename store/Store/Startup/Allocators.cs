@@ -13,8 +13,12 @@ static partial class Allocators
     const int MmapThreshold = -3,
         ArenaMax = -8;
 
+    /// <summary>The budget under which the process runs.</summary>
+    public static MemoryBudget Budget { get; private set; } = MemoryBudget.Available;
+
     public static void Limit(MemoryBudget memory)
     {
+        Budget = memory;
         if (!memory.IsLimit)
             return;
         // The runtime's default heap limit is 75% of the container's memory limit, which leaves too little memory for

@@ -110,6 +110,12 @@ public sealed class SharedLocationTests : IDisposable
         );
         Assert.False(Directory.Exists(Path.Combine(directory.FullName, "new")));
         Assert.NotEqual(0, (await RestoreAsync("new", "--dry-run", "--at=3")).ExitCode);
+        var scratch = directory.CreateSubdirectory("scratch");
+        string[] measuring = ["--dry-run", $"--scratch-dir={scratch.FullName}"];
+        (await RestoreAsync("new", measuring)).Succeeded();
+        var overQuota = await RestoreAsync("new", [.. measuring, "--quota-backend-bytes=10"]);
+        Assert.Contains("--quota-backend-bytes", overQuota.Error, StringComparison.Ordinal);
+        Assert.Empty(scratch.GetFileSystemInfos());
         foreach (var part in Directory.GetFiles(Location, "00000", SearchOption.AllDirectories))
             await File.WriteAllTextAsync(part, "damaged", cancellationToken);
         Assert.Contains("is damaged", (await RestoreAsync("new", "--dry-run")).Error, StringComparison.Ordinal);

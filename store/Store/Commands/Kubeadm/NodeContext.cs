@@ -59,7 +59,11 @@ sealed class NodeContext : IAsyncDisposable
 
     public Datastore Connect(string clientUrl) => new(credentials(clientUrl));
 
-    public NodeRecord Record(NodePhase phase) => new(Self.Name, Self.PeerUrl, Plan.TargetImage, phase, Plan.First.Name);
+    public NodeRecord Record(NodePhase phase) => 
+        new(Self.Name, Self.PeerUrl, Plan.TargetImage, phase, Plan.First.Name)
+        {
+            Limits = Plan.Target == ServerKind.StoreCluster ? ManifestLimits.Of(New).Limits : null,
+        };
 
     public Task PublishAsync(NodePhase phase) => Records.PublishAsync(Record(phase));
 

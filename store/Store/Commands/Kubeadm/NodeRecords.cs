@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.State.Membership;
 
 namespace Store.Commands.Kubeadm;
 
@@ -18,7 +19,11 @@ enum NodePhase
 
 /// <summary>The state that a running migration command reports to the commands on the other nodes.</summary>
 /// <param name="First">The first node of its plan. Plans differ if a shadow was added or removed between them.</param>
-sealed record NodeRecord(string Name, string PeerUrl, ServerImage Image, NodePhase Phase, string First);
+sealed record NodeRecord(string Name, string PeerUrl, ServerImage Image, NodePhase Phase, string First)
+{
+    /// <summary>The limits of the node's new member, or <c>null</c> if that member is etcd.</summary>
+    public MemberLimits? Limits { get; init; }
+}
 
 /// <summary>
 /// Shares <see cref="NodeRecord"/>s through the cluster that is being migrated, so the nodes need no other connection

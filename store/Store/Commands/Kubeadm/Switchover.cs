@@ -14,6 +14,9 @@ sealed class Switchover(NodeContext node)
 {
     readonly StepReporter progress = node.Progress;
 
+    /// <summary>The running migration from etcd, or <c>null</c> if the target is etcd.</summary>
+    Migration? migration;
+
     public async Task RunAsync()
     {
         // A token that was never used gives the new cluster its own ID, so the old members cannot be mistaken for it.
@@ -33,10 +36,12 @@ sealed class Switchover(NodeContext node)
             $"--initial-advertise-peer-urls={node.Old.PeerUrl}",
             $"--initial-cluster-token={token}",
         ]);
+        var (memory, quota) = ManifestLimits.Of(node.New);
+        member = member with { Memory = memory, QuotaBytes = quota };
         var trigger = new SwitchOver(RemoveOtherMembersAsync, "the switchover starts when all nodes are ready");
         try
         {
-            var migration = new Migration(source, member, trigger, Report) { Shadow = await PauseShadowAsync() };
+            migration = new Migration(source, member, trigger, Report) { Shadow = await PauseShadowAsync() };
             Report("copying the data while etcd keeps serving the API server");
             await migration.RunAsync(progress.Stopping);
         }
@@ -125,6 +130,9 @@ sealed class Switchover(NodeContext node)
     {
         if (await FindUnreadyAsync() is { } unready)
             return unready;
+        foreach (var record in await node.Records.ReadOthersAsync())
+            if (record.Limits is { } limits)
+                migration?.RequireRoom(record.Name, limits);
         await node.PublishAsync(NodePhase.Switching);
         if (await FindUnreadyAsync() is not { } canceled)
             return null;

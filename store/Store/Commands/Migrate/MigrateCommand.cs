@@ -23,6 +23,8 @@ static class MigrateCommand
         Copies all keys, revisions, leases and users into the data directory for the first member of a new
         cluster, then replicates new changes while etcd keeps serving clients. The directory must be empty or
         must not exist.
+        etcd is not changed unless a member with the given --memory-budget and --quota-backend-bytes can hold the
+        data and accept writes.
         To switch over, press Enter or send SIGUSR1. This makes etcd read-only, copies the remaining changes and
         verifies the migrated data. Then stop etcd and start StoreCluster in its place.
         To roll back and make etcd writable again, run `etcdctl alarm disarm`.
@@ -42,7 +44,9 @@ static class MigrateCommand
         "wal-dir",
         "name",
         "initial-advertise-peer-urls",
-        "initial-cluster-token"
+        "initial-cluster-token",
+        "memory-budget",
+        "quota-backend-bytes"
     );
 
     public static Command Create()

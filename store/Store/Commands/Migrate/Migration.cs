@@ -6,6 +6,7 @@ using Store.Protocol.Replication;
 using Store.Raft;
 using Store.Replication.Following;
 using Store.Replication.Sources;
+using Store.State.EtcdFormat;
 using Store.State.Keyspaces;
 using Store.State.Links;
 using Store.State.Membership;
@@ -39,6 +40,8 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
     /// <summary>The latest replicated revision, or <c>null</c> while the snapshot is being copied.</summary>
     long? Revision => target?.View is { Replication.IsCopying: false } view ? view.Revision.Value : null;
 
+    StateSize Size => new(target!.View.ResidentBytes, target.View.LiveBytes);
+
     LinkState? Link => target?.View.Replication.Cluster;
 
     bool MayBeFenced => target?.View.Replication is { Role: ClusterRole.Primary } or { Cluster.Link.IsFencing: true };
@@ -55,6 +58,7 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         // A connection error is retried only after etcd has responded, because it could be caused by a wrong option.
         etcdClusterId = (await etcd.HeaderAsync(stopping)).ClusterId;
         using var staged = Shadow is null ? CreateDirectory() : StagedDataDirectory.Clone(Shadow, member.DataDirectory);
+        staged.State.SetLimits(member.Limits);
         var standby = new StagedTarget(staged.State);
         if (Shadow is null)
             standby.Require(new() { Replication = new() { Create = new() { Id = standby.NewId() } } });
@@ -72,12 +76,21 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
                 $"verified that the migrated data matches etcd after"
                     + $" {Stopwatch.GetElapsedTime(fencedAt).TotalSeconds:0.0} s: revision {Revision}{hash}"
             );
+            if (MemberCapacity.DescribeNeeds(Size) is { } needs)
+                log(needs);
         }
         catch when (MayBeFenced)
         {
             await UnfenceAsync(source);
             throw;
         }
+    }
+
+    /// <summary>Throws unless another member of the new cluster could hold the current copy and accept writes.</summary>
+    public void RequireRoom(string name, MemberLimits limits)
+    {
+        if (MemberCapacity.Of(limits).CheckWritable(Size, limits.StateBytes) is { } problem)
+            throw new MigrationException($"etcd was not changed, because {name} would reject writes: {problem.Message}");
     }
 
     void AdoptShadow(StagedTarget clone)
@@ -183,6 +196,8 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
                     && at.Revision >= at.SourceRevision,
                 canceled
             );
+            // The trigger may already change etcd, for example by removing members.
+            RequireRoom(member.Name, member.Limits);
             var generation = target!.View.Replication.Record.Generation;
             using var round = CancellationTokenSource.CreateLinkedTokenSource(canceled);
             var requested = switchOver.Requested(round.Token);

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Node.Memory;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.Raft.Log;
@@ -25,7 +26,7 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public StateView View => state.View;
 
-    public Capacity Capacity => new(QuotaBytes: 0, FreeDiskBytes: long.MaxValue);
+    public Capacity Capacity => MemberCapacity.Of(View.Limits);
 
     public int MaxBatchBytes => 16 << 20;
 
@@ -40,8 +41,13 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
 
     public Task<StoreError> ProposeAsync(ReplicationCommand command, CancellationToken cancellationToken) =>
         Task.FromResult(
-            Apply(new() { Replication = command, RetainHistory = View.Replication.Cluster?.IsShadow is true })
+            command.Step is { Batch.Changes.IsEmpty: false } or { Fragment: not null } && IsOutOfMemory
+                ? StoreError.StateMemoryFull
+                : Apply(new() { Replication = command, RetainHistory = View.Replication.Cluster?.IsShadow is true })
         );
+
+    /// <summary>The copy goes on beyond the member's limit while this process can, to find the exact size.</summary>
+    bool IsOutOfMemory => View.ResidentBytes > MemoryBudget.Default.StateCeiling;
 
     public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken) =>
         Task.Run(

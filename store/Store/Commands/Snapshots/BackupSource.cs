@@ -48,7 +48,8 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
 
     static readonly Option<bool> DryRun = Switch(
         "--dry-run",
-        "Download and decrypt the backups for the recovery point without writing anything. Requires --location."
+        "Download and decrypt the backups for the recovery point without restoring them. If --scratch-dir exists,"
+            + " also check that the member can hold the data. Requires --location."
     );
 
     /// <summary>The options that select and decrypt a recovery point.</summary>

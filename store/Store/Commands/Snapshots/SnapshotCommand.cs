@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Store.Agent;
 using Store.Agent.Catalog;
 using Store.Node.Bootstrap;
 using Store.State.EtcdFormat;
@@ -21,6 +22,8 @@ static class SnapshotCommand
         --initial-cluster-token, --bump-revision and --above-revision. Then start each member with the same
         member flags that you used to restore it. This command accepts and ignores all other member flags.
         Before it serves, the new cluster raises its revision above those of all earlier restores.
+        It restores nothing if the member could not hold the data and accept writes with its memory budget, or with
+        the quota if --quota-backend-bytes is given.
         """;
 
     static readonly Argument<string> StatusFile = new("FILE")
@@ -39,7 +42,9 @@ static class SnapshotCommand
         "wal-dir",
         "initial-cluster",
         "initial-cluster-token",
-        "initial-advertise-peer-urls"
+        "initial-advertise-peer-urls",
+        "memory-budget",
+        "quota-backend-bytes"
     );
 
     public static Command Create()
@@ -82,15 +87,17 @@ static class SnapshotCommand
         var (clusterId, self, members) = InitialMembership.FromOptions(member);
         var backups = BackupSource.FromOptions(parsed);
         if (backups is { IsDryRun: true })
-            return await backups.CheckAsync();
+            return await CheckAsync(parsed, backups, options);
         bool HasData() =>
             backups is { IsCheckOnly: true }
                 ? Directory.Exists(Path.Combine(member.DataDirectory, "member"))
                 : SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self));
         if (parsed.GetValue(RestoreScratch.Once) && HasData())
             return $"{member.DataDirectory} already contains the data of member {self}";
-        RestoredState CreateDataDirectory(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions) =>
-            SnapshotRestore.Run(
+        RestoredState CreateDataDirectory(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions)
+        {
+            RequireRoom(parsed, read, restoreOptions);
+            return SnapshotRestore.Run(
                 read,
                 member.DataDirectory,
                 member.WalDirectory,
@@ -98,6 +105,7 @@ static class SnapshotCommand
                 InitialMembership.Entries(members),
                 restoreOptions
             );
+        }
 
         if (backups is not null)
         {
@@ -116,6 +124,36 @@ static class SnapshotCommand
             member.DataDirectory,
             format
         );
+    }
+
+    /// <summary>The data can be measured only in unpacked backups, which need a scratch directory with room.</summary>
+    static async Task<string> CheckAsync(ParseResult parsed, BackupSource backups, RestoreOptions options)
+    {
+        if (parsed.GetValue(RestoreScratch.Parent) is not { } scratch || !Directory.Exists(scratch))
+            return await backups.CheckAsync();
+        try
+        {
+            var (_, plan) = await backups.RestoreAsync(Path.Combine(scratch, "check"), _ => options, Measure);
+            return $"revision {plan.Until} can be restored, and the member can hold it";
+        }
+        catch (BackupException e) when (e.Failure == BackupFailure.Full)
+        {
+            return $"{await backups.CheckAsync()}, but {scratch} is too small to measure its data";
+        }
+
+        RestoredState Measure(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions)
+        {
+            RequireRoom(parsed, read, restoreOptions);
+            return default;
+        }
+    }
+
+    static void RequireRoom(ParseResult parsed, Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)
+    {
+        var knowsQuota = Member.IsSpecified(parsed, "quota-backend-bytes");
+        var size = MemberCapacity.RequireRoom(Member.Read(parsed), knowsQuota, read, options);
+        if (MemberCapacity.DescribeNeeds(size) is { } needs)
+            parsed.InvocationConfiguration.Error.WriteLine(needs);
     }
 
     /// <summary>
