@@ -310,9 +310,19 @@ groups:
             Member {{ $labels.pod }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of the memory
             available for keys.
           description: >-
-            At 87.5%, new keys and leases are rejected. Delete keys and compact, or increase
+            At 87.5%, new keys are rejected. Delete keys and compact, or increase
             spec.resources.limits.memory.
           runbook_url: operator/docs/runbooks.md#storememorylow
+      - alert: StoreMemoryFull
+        expr: max by (job) (storecluster_memory_state_full{job=~"etcd/.*"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has no memory left for keys."
+          description: >-
+            New keys are rejected. Delete keys and compact, or increase spec.resources.limits.memory.
+          runbook_url: operator/docs/runbooks.md#storememoryfull
   - name: store-tenants
     # Every member reports the replicated state of a tenant, so the expressions aggregate across members.
     rules:

@@ -220,6 +220,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             Recovering = status.IsRecovering,
             Rebuilding = status.IsRebuilding,
             MemoryFull = status.IsMemoryFull,
+            NeededMemory = status.NeededMemoryBudget,
             Revision = Math.Max(0, status.Header.Revision),
             LastLogTerm = Bounded(status.LastLogTerm),
             LastLogIndex = Bounded(status.LastLogIndex),

@@ -39,6 +39,7 @@ public static class RestoreContainer
         [
             .. mounts.Arguments,
             .. RevisionFloorArguments(cluster),
+            .. ServerArguments.Capacity(cluster.Spec),
             "--once",
             $"--name={member.Name}",
             $"--data-dir=/data/{member.Name}",

@@ -18,7 +18,9 @@ sealed record RestoreMounts(
     /// Places downloaded and unpacked files on the data volume, which must be large enough for the restored state
     /// anyway.
     /// </summary>
-    const string Scratch = "--scratch-dir=/data/restore";
+    public const string ScratchPath = "/data/restore";
+
+    const string Scratch = $"--scratch-dir={ScratchPath}";
 
     /// <summary>Builds the arguments, mounts and volumes for a restore source.</summary>
     /// <param name="name">The prefix of the volume names.</param>

@@ -64,6 +64,9 @@ public sealed record MemberReport(
     /// </summary>
     public bool MemoryFull { get; init; }
 
+    /// <summary>The memory limit, in bytes, at which a full member would have room again, or 0 if unknown.</summary>
+    public long NeededMemory { get; init; }
+
     /// <summary>The latest revision that the member has issued.</summary>
     public long Revision { get; init; }
 

@@ -62,6 +62,7 @@ static class StoreExit
             ExitCode.DiskFull => " (disk full; increase spec.storage.size)",
             ExitCode.PermissionDenied => " (permission denied; check spec.podTemplate.spec.securityContext)",
             ExitCode.IOError => " (I/O error; check the volume and its node)",
+            ExitCode.InsufficientMemory => " (too little memory; increase spec.resources.limits.memory)",
             _ => "",
         };
 }

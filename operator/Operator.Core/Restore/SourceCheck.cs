@@ -1,5 +1,6 @@
 using k8s.Models;
 using Operator.Api;
+using Operator.Core.Bootstrap;
 using Operator.Core.Model;
 using Operator.Core.Workload;
 
@@ -7,10 +8,13 @@ namespace Operator.Core.Restore;
 
 /// <summary>
 /// Reads the backups of a StoreRestore in a separate pod before any member stops. A wrong location, key or recovery
-/// point, or a corrupt backup, then fails the StoreRestore instead of taking the cluster down.
+/// point, a corrupt backup, or data that the members cannot hold then fails the StoreRestore instead of taking the
+/// cluster down.
 /// </summary>
 public static class SourceCheck
 {
+    const string ScratchVolume = "restore-scratch";
+
     public static string PodName(string restoreUid) => $"restore-check-{restoreUid}";
 
     /// <summary>
@@ -67,7 +71,11 @@ public static class SourceCheck
         var container = spec.InitContainers.Single(IsRestore);
         container.Args = [.. container.Args, "--dry-run"];
         var annotation = KeyValuePair.Create(Annotations.Restore, restore.Name());
-        return CheckPod.Build(view, PodName(restore.Uid()), restore, annotation, CheckPod.Spec(view, spec, container));
+        var pod = CheckPod.Spec(view, spec, container);
+        // With a scratch directory, the dry run also unpacks the backups and measures their data.
+        pod.Volumes = [.. pod.Volumes, new V1Volume { Name = ScratchVolume, EmptyDir = new() }];
+        container.VolumeMounts.Add(new V1VolumeMount { Name = ScratchVolume, MountPath = RestoreMounts.ScratchPath });
+        return CheckPod.Build(view, PodName(restore.Uid()), restore, annotation, pod);
     }
 
     static V1ContainerStateTerminated? Exit(V1Pod? pod) => CheckPod.StateOf(pod, ContainerNames.Restore)?.Terminated;

@@ -79,9 +79,10 @@ static class StorageCondition
         if (diagnosis.Members.FirstOrDefault(member => member.Report is { MemoryFull: true }) is { } outOfMemory)
             return ConditionValue.False(
                 Reason.MemoryFull,
-                $"keys, revisions and leases have reached the memory limit of {outOfMemory.Name}, so writes that need"
-                    + $" more memory are rejected. Increase spec.resources.limits.memory, or delete keys and run a"
-                    + $" compaction"
+                $"keys, revisions and leases have reached the state limit on {outOfMemory.Name}, so writes that need"
+                    + " more memory are rejected. Increase spec.resources.limits.memory"
+                    + (outOfMemory.Report!.NeededMemory is > 0 and var needed ? $" to at least {needed >> 20}Mi" : "")
+                    + ", or delete keys and run a compaction"
             );
         return diagnosis.View.Reports.Count == 0
             ? ConditionValue.Unknown(Reason.NotObserved, "no member responds")

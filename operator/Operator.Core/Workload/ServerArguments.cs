@@ -51,6 +51,15 @@ static class ServerArguments
         return arguments;
     }
 
+    /// <summary>Returns the flags with which a restore checks that the members can hold the data.</summary>
+    public static IEnumerable<string> Capacity(StoreClusterSpec spec) =>
+        [
+            $"--quota-backend-bytes={Quota(spec, smallestVolume: null) ?? DefaultQuota}",
+            .. (spec.Server?.ExtraArgs ?? []).Where(flag =>
+                flag.StartsWith("--memory-budget=", StringComparison.Ordinal)
+            ),
+        ];
+
     /// <summary>
     /// Returns the default history retention in seconds. The minimum is one hour, which is far longer than the
     /// five-minute compaction interval of kube-apiserver. The retention must also exceed the incremental backup

@@ -97,8 +97,8 @@ public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
     string? SitesProblem() => Role.AwaitsResume(node.View) ? $"WAITING FOR SITES: {MemberRole.ResumeAdvice}" : null;
 
     /// <summary>
-    /// Reports a full state like a NOSPACE alarm. It does not fail the requests of Kubernetes probes, which exclude that
-    /// alarm or choose a consistency, because clients need the member to delete keys and compact.
+    /// Reports a full state like a NOSPACE alarm. It does not fail the requests of Kubernetes probes, which exclude
+    /// that alarm or choose a consistency, because clients need the member to delete keys and compact.
     /// </summary>
     string? MemoryProblem(IQueryCollection query) =>
         node.View is var view

@@ -7,7 +7,9 @@ using Store.Storage.Data;
 
 namespace Store.Node.Bootstrap;
 
-/// <summary>Creates the errors that stop a member whose memory budget is too small, which name the budget it needs.</summary>
+/// <summary>
+/// Creates the errors that stop a member whose memory budget is too small, which name the budget it needs.
+/// </summary>
 public static class MemoryShortage
 {
     /// <summary>Returns whether loading data has failed for lack of memory.</summary>

@@ -73,7 +73,9 @@ sealed class PeerNetwork : IAsyncDisposable
         init => Dialer.Limits = value;
     }
 
-    /// <summary>The callback for the limits in a peer's handshake. It must be set before the first peer is added.</summary>
+    /// <summary>
+    /// The callback for the limits in a peer's handshake. It must be set before the first peer is added.
+    /// </summary>
     public Action<NodeId, MemberLimits?> LimitsAnnounced { get; set; } = (_, _) => { };
 
     internal PeerDialer Dialer { get; }

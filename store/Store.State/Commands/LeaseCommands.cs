@@ -60,7 +60,7 @@ static class LeaseCommands
 
     static void PrepareGrant(Command command, ProposalSettings settings)
     {
-        // A tenant whose keys fill its memory allowance still needs a few leases, for example to elect who deletes them.
+        // A tenant whose keys fill its memory allowance still needs a few leases, such as for a leader election.
         command.MemoryBytes += command.MemoryBytes / 64;
         var grant = command.LeaseGrant;
         grant.TTL = Math.Max(grant.TTL, settings.MinLeaseTtlSeconds);

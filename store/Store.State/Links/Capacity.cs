@@ -12,7 +12,9 @@ namespace Store.State.Links;
 /// <param name="FreeDiskBytes">The free disk space, excluding the reserve.</param>
 public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
 {
-    /// <summary>The part of the data that must be free in addition, for the writes during and after a switchover.</summary>
+    /// <summary>
+    /// The part of the data that must be free in addition, for the writes during and after a switchover.
+    /// </summary>
     const int SpareDivisor = 32;
 
     /// <summary>Returns the remedy for a state that needs this much memory, which names the memory budget.</summary>
@@ -33,7 +35,9 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
         return CheckWritable(new StateSize(memory, view.LiveBytes), view.Limits.StateBytes);
     }
 
-    /// <summary>Describes a lack of memory that has stopped replication, with an estimate for all of the source.</summary>
+    /// <summary>
+    /// Describes a lack of memory that has stopped replication, with an estimate for all of the source.
+    /// </summary>
     public Problem DescribeShortage(StateView view, Tenant? tenant, SourceInfo source)
     {
         var copied = tenant is null ? view.LiveBytes : view.UsageOf(tenant.Id).Bytes;

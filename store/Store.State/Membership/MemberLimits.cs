@@ -1,6 +1,8 @@
 namespace Store.State.Membership;
 
-/// <summary>What a member can hold. The limits come from its flags, so they are not part of the replicated state.</summary>
+/// <summary>
+/// What a member can hold. The limits come from its flags, so they are not part of the replicated state.
+/// </summary>
 /// <param name="StateBytes">The state limit, at which the member rejects writes.</param>
 /// <param name="CeilingBytes">The memory of the state above which the member cannot run at all.</param>
 /// <param name="QuotaBytes">The storage quota, or 0 for none.</param>

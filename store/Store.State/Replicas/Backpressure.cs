@@ -58,7 +58,9 @@ sealed class Backpressure(
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !leader.IsSelf)
             return false;
-        var admitted = Where(propose, entry => IsWithinMemoryLimit(entry) || reserve.TryAdmit(propose.From, entry.Data));
+        var admitted = Where(propose, entry =>
+            IsWithinMemoryLimit(entry) || reserve.TryAdmit(propose.From, entry.Data)
+        );
         if (admitted.Entries.Count < propose.Entries.Count)
             droppedForMemory(propose.From);
         if (deferred.Count == 0 && !IsLogFull)
@@ -122,10 +124,7 @@ sealed class Backpressure(
     /// </summary>
     bool IsWithinMemoryLimit(ProposedEntry entry) =>
         state.View.ResidentBytes <= state.View.Limits.StateBytes
-        || !state.Machine.WouldExceedMemoryLimit(
-            entry.Data,
-            StatePressure.MaxTolerance(state.View.Limits.StateBytes)
-        );
+        || !state.Machine.WouldExceedMemoryLimit(entry.Data, StatePressure.MaxTolerance(state.View.Limits.StateBytes));
 
     static Message.Propose Where(Message.Propose propose, Func<ProposedEntry, bool> keeps) =>
         propose with

@@ -17,7 +17,9 @@ namespace Store.State.Replicas;
 /// </remarks>
 sealed class MemoryReserve(LocalState state)
 {
-    /// <summary>The part of the state limit for the keys outside tenants. All tenants together get half as much.</summary>
+    /// <summary>
+    /// The part of the state limit for the keys outside tenants. All tenants together get half as much.
+    /// </summary>
     const int ReserveDivisor = 16;
 
     readonly Dictionary<(NodeId Proposer, uint Tenant), Account> accounts = [];

@@ -90,7 +90,18 @@ public sealed class Replica
         proposals = new ProposalTracker(raft, clock, this.state, leader, peers, changes, turns, replies);
         limits = new ClusterLimits(this.state);
         reserve = new MemoryReserve(this.state);
-        backpressure = new Backpressure(options, raft, this.state, leader, retention, proposals, turns, followers, reserve, OnProposalDropped);
+        backpressure = new Backpressure(
+            options,
+            raft,
+            this.state,
+            leader,
+            retention,
+            proposals,
+            turns,
+            followers,
+            reserve,
+            OnProposalDropped
+        );
         revisionTimes = new RevisionTimeRecorder(clock, this.state, proposer);
         duties = new LeaderDuties(options, clock, this.state, leader, removal, proposer, integrity, revisionTimes);
 

@@ -5,7 +5,9 @@ using Store.Storage.Wal;
 
 namespace Store.Storage.Data;
 
-/// <summary>What a member loads into memory at startup. Measuring it needs little memory, and changes no file.</summary>
+/// <summary>
+/// What a member loads into memory at startup. Measuring it needs little memory, and changes no file.
+/// </summary>
 /// <param name="StateBytes">See <see cref="StateSize.MemoryBytes"/>.</param>
 /// <param name="LogBytes">The size of the WAL's segments.</param>
 readonly record struct StoredSize(long StateBytes, long LogBytes)

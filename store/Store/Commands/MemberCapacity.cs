@@ -28,11 +28,15 @@ static class MemberCapacity
         var limits = knowsQuota ? member.Limits : member.Limits with { QuotaBytes = 0 };
         var size = Measure(read, options);
         return Of(limits).CheckWritable(size, limits.StateBytes) is { } problem
-            ? throw new BootException($"nothing was restored, because the member would reject writes: {problem.Message}")
+            ? throw new BootException(
+                $"nothing was restored, because the member would reject writes: {problem.Message}"
+            )
             : size;
     }
 
-    /// <summary>Returns the flags that a member needs for this much data, or <c>null</c> if any member can hold it.</summary>
+    /// <summary>
+    /// Returns the flags that a member needs for this much data, or <c>null</c> if any member can hold it.
+    /// </summary>
     public static string? DescribeNeeds(StateSize size)
     {
         var budget = MemoryBudget.For(size.MemoryBytes);

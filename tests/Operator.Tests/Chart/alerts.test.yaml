@@ -330,9 +330,25 @@ tests:
             exp_annotations:
               summary: Member orders-1-0 of etcd/shop/orders is using 80% of the memory available for keys.
               description: >-
-                At 87.5%, new keys and leases are rejected. Delete keys and compact, or increase
+                At 87.5%, new keys are rejected. Delete keys and compact, or increase
                 spec.resources.limits.memory.
               runbook_url: operator/docs/runbooks.md#storememorylow
+  - name: a cluster that rejects new keys for lack of memory is critical
+    interval: 1m
+    input_series:
+      - series: storecluster_memory_state_full{job="etcd/shop/orders",pod="orders-1-0"}
+        values: 1x5 0x5
+    alert_rule_test:
+      - alertname: StoreMemoryFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/shop/orders }
+            exp_annotations:
+              summary: etcd/shop/orders has no memory left for keys.
+              description: New keys are rejected. Delete keys and compact, or increase spec.resources.limits.memory.
+              runbook_url: operator/docs/runbooks.md#storememoryfull
+      - alertname: StoreMemoryFull
+        eval_time: 8m
   - name: a member without a leader is critical, and a member that is down warns
     interval: 1m
     input_series:

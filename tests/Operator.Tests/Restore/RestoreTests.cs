@@ -23,6 +23,7 @@ public sealed class RestoreTests
         Assert.Contains("--initial-cluster-token=token", restore.Args);
         Assert.Contains("--data-dir=/data/orders-1", restore.Args);
         Assert.Contains("--once", restore.Args);
+        Assert.Contains($"--quota-backend-bytes={2L << 30}", restore.Args);
         Assert.DoesNotContain(restore.Args, argument => argument.StartsWith("--to-", StringComparison.Ordinal));
     }
 

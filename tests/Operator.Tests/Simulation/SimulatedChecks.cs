@@ -24,6 +24,9 @@ sealed class SimulatedChecks(ObjectTable table, SimulatedStore store)
             var container = pod["spec"]!["containers"]![0]!;
             var name = (string)container["name"]!;
             var flags = SimulatedStore.Flags(container["args"]!.AsArray().GetValues<string>());
+            var mounts = container["volumeMounts"]?.AsArray().Select(mount => (string?)mount!["mountPath"]) ?? [];
+            if (flags.TryGetValue("scratch-dir", out var scratch) && !mounts.Contains(scratch))
+                throw new InvalidOperationException("The pod that checks the backups cannot measure their data.");
             var state =
                 name == ContainerNames.Restore ? CheckBackups(flags) : CheckImage((string)container["image"]!, flags);
             var finished = (JsonObject)pod.DeepClone();

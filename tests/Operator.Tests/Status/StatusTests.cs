@@ -280,11 +280,12 @@ public sealed class StatusTests
             report with
             {
                 MemoryFull = report.MemberId == 2,
+                NeededMemory = 640 << 20,
             }
         );
         var storage = ConditionOf(status, "StorageHealthy");
         Assert.Equal(("False", "MemoryFull"), (storage.Status, storage.Reason));
-        Assert.Matches("orders-2.*limits.memory", storage.Message);
+        Assert.Matches("orders-2.*limits.memory.*640Mi", storage.Message);
     }
 
     static StoreClusterStatus WithReports(ClusterView view, Func<MemberReport, MemberReport> change)

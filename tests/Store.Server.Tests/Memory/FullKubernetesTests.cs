@@ -7,7 +7,9 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Runs a real kube-apiserver, without nodes or controllers, on a member that is above its state limit.</summary>
+/// <summary>
+/// Runs a real kube-apiserver, without nodes or controllers, on a member that is above its state limit.
+/// </summary>
 [Tier2]
 public sealed class FullKubernetesTests
 {
@@ -34,8 +36,8 @@ public sealed class FullKubernetesTests
             isTransient: failure => failure is HttpRequestException
         );
         for (var number = 0; await StateBytesAsync(store) < 20 << 20; number++)
-            for (var part = 0; part < 20; part++)
-                Assert.Equal(HttpStatusCode.Created, await CreateAsync(api, $"filler-{number}-{part}"));
+        for (var part = 0; part < 20; part++)
+            Assert.Equal(HttpStatusCode.Created, await CreateAsync(api, $"filler-{number}-{part}"));
 
         await store.StopAsync();
         store.Start(LongKeys.SmallBudget);
@@ -114,6 +116,9 @@ public sealed class FullKubernetesTests
             $"--service-account-key-file={key}",
             $"--service-account-signing-key-file={key}",
         ];
-        return new LoggedProcess("kube-apiserver", new ProcessStartInfo(Path.Combine(programs, "kube-apiserver"), flags));
+        return new LoggedProcess(
+            "kube-apiserver",
+            new ProcessStartInfo(Path.Combine(programs, "kube-apiserver"), flags)
+        );
     }
 }

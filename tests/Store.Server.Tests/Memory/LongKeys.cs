@@ -11,7 +11,9 @@ static partial class LongKeys
     public const string SmallBudget = "--memory-budget=256MiB",
         LargeBudget = "--memory-budget=2GiB";
 
-    /// <summary>Sizes of the state in MiB, for a small budget: one at which it is full, and one that it cannot load.</summary>
+    /// <summary>
+    /// Sizes of the state in MiB, for a small budget: one at which it is full, and one that it cannot load.
+    /// </summary>
     public const int AboveLimit = 14,
         AboveCeiling = 84;
 

@@ -36,7 +36,14 @@ public sealed class SmallTargetTests
         var file = Path.Combine(source.DirectoryPath, "snapshot.db");
         Shell.Run(Binaries.Etcdctl, $"--endpoints={source.Endpoint}", "snapshot", "save", file).Succeeded();
         await using var store = LoopbackCluster.Create(Product.Store, 1);
-        string[] restore = ["snapshot", "restore", file, $"--initial-cluster={store.InitialCluster}", .. FlagsOf(store[0])];
+        string[] restore =
+        [
+            "snapshot",
+            "restore",
+            file,
+            $"--initial-cluster={store.InitialCluster}",
+            .. FlagsOf(store[0]),
+        ];
 
         var budget = await RequireRejectedAsync(restore);
         Assert.False(Directory.Exists(store[0].DataDirectory));
@@ -80,7 +87,9 @@ public sealed class SmallTargetTests
         await shop.PutAsync("after");
     }
 
-    /// <summary>Runs a command with a small quota and with a small budget, and returns the budget that it names.</summary>
+    /// <summary>
+    /// Runs a command with a small quota and with a small budget, and returns the budget that it names.
+    /// </summary>
     static async Task<string> RequireRejectedAsync(string[] command)
     {
         var overQuota = await Commands.RunAsync(Binaries.Store, [.. command, SmallQuota], input: null, Token);
@@ -101,5 +110,9 @@ public sealed class SmallTargetTests
     }
 
     static string[] FlagsOf(MemberProcess member) =>
-        [$"--data-dir={member.DataDirectory}", $"--name={member.Name}", $"--initial-advertise-peer-urls={member.PeerUrl}"];
+        [
+            $"--data-dir={member.DataDirectory}",
+            $"--name={member.Name}",
+            $"--initial-advertise-peer-urls={member.PeerUrl}",
+        ];
 }

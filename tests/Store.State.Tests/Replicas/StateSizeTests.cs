@@ -35,7 +35,9 @@ public sealed class StateSizeTests
             machine.Engine.Save(machine.View.SerializeIndex());
         var bytes = KeyAndLeaseBytes(machine.View);
 
-        Assert.Throws<StateTooLargeException>(() => StateMachine.Open(machine.Engine, new() { CeilingBytes = bytes - 1 }));
+        Assert.Throws<StateTooLargeException>(() =>
+            StateMachine.Open(machine.Engine, new() { CeilingBytes = bytes - 1 })
+        );
         Assert.Equal(bytes, StateSize.Of(machine.Engine).MemoryBytes);
     }
 

@@ -59,7 +59,7 @@ sealed class NodeContext : IAsyncDisposable
 
     public Datastore Connect(string clientUrl) => new(credentials(clientUrl));
 
-    public NodeRecord Record(NodePhase phase) => 
+    public NodeRecord Record(NodePhase phase) =>
         new(Self.Name, Self.PeerUrl, Plan.TargetImage, phase, Plan.First.Name)
         {
             Limits = Plan.Target == ServerKind.StoreCluster ? ManifestLimits.Of(New).Limits : null,

@@ -86,11 +86,15 @@ sealed class Migration(EtcdClient etcd, ServerOptions member, SwitchOver switchO
         }
     }
 
-    /// <summary>Throws unless another member of the new cluster could hold the current copy and accept writes.</summary>
+    /// <summary>
+    /// Throws unless another member of the new cluster could hold the current copy and accept writes.
+    /// </summary>
     public void RequireRoom(string name, MemberLimits limits)
     {
         if (MemberCapacity.Of(limits).CheckWritable(Size, limits.StateBytes) is { } problem)
-            throw new MigrationException($"etcd was not changed, because {name} would reject writes: {problem.Message}");
+            throw new MigrationException(
+                $"etcd was not changed, because {name} would reject writes: {problem.Message}"
+            );
     }
 
     void AdoptShadow(StagedTarget clone)

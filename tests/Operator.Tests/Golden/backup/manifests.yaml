@@ -143,8 +143,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "3920f4f9c6f61c58"
-    storecluster.io/checksum: "3b68790b12b96fef"
+    storecluster.io/applied-hash: "68321cd1fcc8f8cf"
+    storecluster.io/checksum: ecc01933305cc73c
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -398,6 +398,7 @@ spec:
             - "--scratch-dir=/data/restore"
             - "--cluster-name=shop/orders"
             - "--existing-backups=fail"
+            - "--quota-backend-bytes=2147483648"
             - "--once"
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"

@@ -105,8 +105,8 @@ metadata:
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/routed storecluster.io/template-hash
-    storecluster.io/applied-hash: "02a052cd6f28568d"
-    storecluster.io/checksum: d393d0f13e6564a5
+    storecluster.io/applied-hash: "4ee26fda9a64b7e0"
+    storecluster.io/checksum: "8480452a55714dfb"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -329,6 +329,7 @@ spec:
             - "--backup-set=000000000000cafe"
             - "--at=2026-11-27T20:34:00Z"
             - "--scratch-dir=/data/restore"
+            - "--quota-backend-bytes=2147483648"
             - "--once"
             - "--name=orders-1"
             - "--data-dir=/data/orders-1"
