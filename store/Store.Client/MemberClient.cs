@@ -34,6 +34,9 @@ public sealed class MemberClient : IDisposable
 
     public MemberOptions Options { get; }
 
+    /// <summary>The number of tokens from the member, which issues them only with authentication enabled.</summary>
+    public int Logins { get; private set; }
+
     /// <summary>Returns the member's status. This call requires no role and also works with etcd.</summary>
     public Task<StatusResponse> StatusAsync(CancellationToken cancellationToken) =>
         CallAsync((to, call) => new Maintenance.MaintenanceClient(to).StatusAsync(new(), call), cancellationToken);
@@ -191,6 +194,7 @@ public sealed class MemberClient : IDisposable
             deadline: Deadline(DefaultRequestTimeout),
             cancellationToken: cancellationToken
         );
+        Logins++;
         return response.Token;
     }
 

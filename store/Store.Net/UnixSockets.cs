@@ -22,6 +22,10 @@ public static class UnixSockets
     public static EndPoint? EndPointOf(Uri url) =>
         IsUnix(url) ? new UnixDomainSocketEndPoint(PathOf(url.OriginalString)) : null;
 
+    /// <summary>Returns the endpoint of a file, or <c>null</c> if the path is too long for a Unix socket.</summary>
+    internal static UnixDomainSocketEndPoint? EndPointAt(string path) =>
+        Encoding.UTF8.GetByteCount(path) <= MaxPathBytes ? new(path) : null;
+
     public static int PathBytesOf(string url) => Encoding.UTF8.GetByteCount(PathOf(url));
 
     static string PathOf(string url) => url[(url.IndexOf("://", StringComparison.Ordinal) + "://".Length)..];

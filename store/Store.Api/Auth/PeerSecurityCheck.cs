@@ -25,17 +25,15 @@ namespace Store.Api.Auth;
 /// A peer URL that accepts unauthenticated peers, or <c>null</c> if no such URL exists or unauthenticated peers are
 /// explicitly allowed.
 /// </param>
-public sealed class PeerSecurityCheck(Uri? unauthenticatedUrl, INode node)
+/// <param name="isProtectedShadow">Whether the member is a shadow that has credentials for etcd.</param>
+public sealed class PeerSecurityCheck(Uri? unauthenticatedUrl, INode node, bool isProtectedShadow)
 {
     public const string Flag = "allow-unauthenticated-peers";
 
     /// <summary>A description of the problem and its fix, or <c>null</c> if peers can be trusted.</summary>
-    string? Problem =>
-        unauthenticatedUrl is { } url
-            ? $"peer connections are not authenticated, so any client that can reach {url.OriginalString.TrimEnd('/')}"
-                + $" could write as root; set --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and"
-                + $" --peer-client-cert-auth on all members, or set --{Flag} if only members can reach the peer ports"
-            : null;
+    string? Problem => unauthenticatedUrl is { } url ? Describe(url) : null;
+
+    bool IsProtected => node.View.Auth.Enabled || (isProtectedShadow && !node.View.Replication.HasReplacedEtcd);
 
     /// <summary>The reason why authentication cannot be enabled, or <c>null</c> if it can be enabled.</summary>
     public string? AuthEnableError => node.View.Cluster.Members.Count > 1 ? Problem : null;
@@ -43,10 +41,15 @@ public sealed class PeerSecurityCheck(Uri? unauthenticatedUrl, INode node)
     /// <summary>
     /// The reason why a member cannot be added to a single-member cluster, or <c>null</c> if a member can be added.
     /// </summary>
-    public string? MemberAddError => node.View is { Auth.Enabled: true, Cluster.Members.Count: 1 } ? Problem : null;
+    public string? MemberAddError => IsProtected && node.View.Cluster.Members.Count == 1 ? Problem : null;
 
-    /// <summary>The warning to log if authentication is enabled and the member's peer port is not secured.</summary>
-    public string? Warning => node.View.Auth.Enabled ? AuthEnableError : null;
+    /// <summary>The warning to log if clients need credentials and the member's peer port is not secured.</summary>
+    public string? Warning => IsProtected ? AuthEnableError : null;
+
+    public static string Describe(Uri url) =>
+        $"peer connections are not authenticated, so any client that can reach {url.OriginalString.TrimEnd('/')}"
+        + $" could write as root; set --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and"
+        + $" --peer-client-cert-auth on all members, or set --{Flag} if only members can reach the peer ports";
 
     public static bool AcceptsUnauthenticatedPeers(Uri url, bool requiresCertificate) =>
         !(

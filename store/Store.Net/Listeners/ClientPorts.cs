@@ -17,9 +17,11 @@ namespace Store.Net.Listeners;
 /// Owns the client-facing sockets of a member. They are bound before anything else starts, so that a port conflict is
 /// detected before the member spends time on startup.
 /// </summary>
+/// <param name="clientLimit">The connection limit for the client ports and the owner's socket.</param>
 /// <param name="operations">The connection limit for the metrics ports and the debug socket.</param>
 public sealed class ClientPorts(
     SocketTransportFactory sockets,
+    ConnectionLimit clientLimit,
     ConnectionLimit operations,
     TimeProvider time,
     ILogger logger
@@ -41,6 +43,9 @@ public sealed class ClientPorts(
     /// </summary>
     public SharedPort? Debug { get; private set; }
 
+    /// <summary>The client socket in a shadow's data directory, which only the member's user can open.</summary>
+    public SharedPort? Owner { get; private set; }
+
     /// <summary>Binds the client, HTTP and metrics ports.</summary>
     /// <exception cref="ConfigurationException">
     /// A port is already in use, or an address is not local to this machine.
@@ -55,8 +60,8 @@ public sealed class ClientPorts(
         var sockets = CreateTransport(options, logging);
         var logger = logging.CreateLogger("Store.Listener");
         var operations = ConnectionLimit.ForOperations(options.ConnectionBytes, time, logger);
-        var ports = new ClientPorts(sockets, operations, time, logger);
         var clientLimit = ConnectionLimit.ForClients(options.ConnectionBytes, time, logger);
+        var ports = new ClientPorts(sockets, clientLimit, operations, time, logger);
         try
         {
             await BindAllAsync("listen-client-urls", options.ClientUrls, ports.clients, clientLimit);
@@ -116,13 +121,26 @@ public sealed class ClientPorts(
     /// </summary>
     public async Task BindDebugAsync(string dataDirectory, CancellationToken cancellationToken)
     {
-        if (DebugSocket.EndPointIn(dataDirectory) is not { } endPoint)
-        {
-            ListenerLog.DebugSocketMissing(logger, DebugSocket.PathIn(dataDirectory));
-            return;
-        }
-        File.Delete(endPoint.ToString()!);
-        Debug = new(await sockets.BindAsync(endPoint, cancellationToken), Plaintext, operations, time, logger);
+        var path = DebugSocket.PathIn(dataDirectory);
+        if ((Debug = await BindPrivateAsync(path, operations, cancellationToken)) is null)
+            ListenerLog.DebugSocketMissing(logger, path);
+    }
+
+    /// <summary>Binds the <see cref="Owner"/> socket. The data directory must be locked.</summary>
+    public async Task BindOwnerAsync(string dataDirectory, CancellationToken cancellationToken)
+    {
+        var path = Path.Combine(Path.GetFullPath(dataDirectory), "client.sock");
+        if ((Owner = await BindPrivateAsync(path, clientLimit, cancellationToken)) is null)
+            ListenerLog.OwnerSocketMissing(logger, path);
+    }
+
+    /// <summary>The umask closes the socket to other users. Returns <c>null</c> if the path is too long.</summary>
+    async Task<SharedPort?> BindPrivateAsync(string path, ConnectionLimit limit, CancellationToken cancellationToken)
+    {
+        if (UnixSockets.EndPointAt(path) is not { } endPoint)
+            return null;
+        File.Delete(path);
+        return new(await sockets.BindAsync(endPoint, cancellationToken), Plaintext, limit, time, logger);
     }
 
     /// <summary>
@@ -173,12 +191,14 @@ public sealed class ClientPorts(
     {
         foreach (var port in clients.Concat(http).Concat(metrics))
             await port.DisposeAsync();
-        if (Debug is not { } debug)
-            return;
-        // Delete the socket file only once, because the next member process may already have created a new socket at
-        // the same path.
-        Debug = null;
-        await debug.DisposeAsync();
-        File.Delete(debug.EndPoint.ToString()!);
+        // Delete the socket files only once, because the next member process may already have created new sockets at
+        // the same paths.
+        SharedPort?[] files = [Debug, Owner];
+        (Debug, Owner) = (null, null);
+        foreach (var port in files.OfType<SharedPort>())
+        {
+            await port.DisposeAsync();
+            File.Delete(port.EndPoint.ToString()!);
+        }
     }
 }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using System.Text;
+using Store.Net.Connections;
 using Store.Tls;
 
 namespace Store.Net.Listeners;
@@ -15,9 +15,7 @@ public static class DebugSocket
 
     /// <summary>Returns the socket's endpoint, or <c>null</c> if the path is too long for a Unix socket.</summary>
     internal static UnixDomainSocketEndPoint? EndPointIn(string dataDirectory) =>
-        PathIn(dataDirectory) is var path && Encoding.UTF8.GetByteCount(path) <= UnixSockets.MaxPathBytes
-            ? new(path)
-            : null;
+        UnixSockets.EndPointAt(PathIn(dataDirectory));
 
     /// <summary>
     /// Returns the process ID of the member if it is suspended (SIGSTOP), or <c>null</c> otherwise. A suspended member
@@ -25,18 +23,14 @@ public static class DebugSocket
     /// </summary>
     public static int? FindSuspendedProcess(string dataDirectory)
     {
-        const int SocketLevel = 1,
-            PeerCredentials = 17;
         if (EndPointIn(dataDirectory) is not { } endPoint)
             return null;
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             socket.Connect(endPoint);
-            // SO_PEERCRED returns the process, user and group IDs of the listening process.
-            Span<byte> credentials = stackalloc byte[12];
-            socket.GetRawSocketOption(SocketLevel, PeerCredentials, credentials);
-            var process = BitConverter.ToInt32(credentials);
+            if (ConnectionOrigin.CredentialsOf(socket) is not var (process, _))
+                return null;
             var status = File.ReadAllText($"/proc/{process}/stat");
             return status[(status.LastIndexOf(')') + 2)..].StartsWith('T') ? process : null;
         }

@@ -12,4 +12,10 @@ static partial class ListenerLog
         Message = "`store debug` is unavailable because the socket path is too long; use a shorter --data-dir"
     )]
     public static partial void DebugSocketMissing(ILogger logger, string path);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "the client socket is unavailable because its path is too long; use a shorter --data-dir"
+    )]
+    public static partial void OwnerSocketMissing(ILogger logger, string path);
 }

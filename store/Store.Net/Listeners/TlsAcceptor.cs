@@ -37,6 +37,8 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, Reve
 
     public DateTimeOffset CertificateExpiry => certificates.Expiry;
 
+    public bool RequiresClientCertificate => certificates.Options.RequiresClientCertificate;
+
     /// <summary>
     /// Adds the TLS middleware. Middleware that is added afterward sees the decrypted stream. ALPN offers the
     /// listener's configured protocols.

@@ -3,6 +3,7 @@ using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using Store.Rpc.Security;
 using Store.State.Auth;
 using Store.State.Links;
 using Store.State.Mvcc;
@@ -37,7 +38,10 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
     readonly EtcdWatch watch = new(etcd);
     readonly EtcdLeases leases = new(etcd);
     readonly EtcdDigest digest = new(etcd, withModRevision: target != EtcdTarget.Tenant);
-    readonly EtcdUsers users = new(etcd, snapshotPath, (copiedUsers?.Enabled ?? false, copiedUsers?.Revision ?? 0));
+    readonly EtcdUsers users = new(etcd, snapshotPath, (copiedUsers?.Enabled ?? false, copiedUsers?.Revision ?? 0))
+    {
+        AreServed = target == EtcdTarget.Shadow,
+    };
 
     /// <summary>
     /// Combined with etcd's cluster ID to form the epoch ID. A migrated cluster keeps that ID as its identity, and
@@ -68,6 +72,9 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
 
     /// <summary>The pod in which the target runs, if any.</summary>
     public PodIdentity? Pod { get; init; }
+
+    /// <inheritdoc cref="ShadowOptions.WouldDropCertificates"/>
+    public bool WouldDropCertificates { get; init; }
 
     bool IsWhole => target != EtcdTarget.Tenant;
 
@@ -179,14 +186,22 @@ public sealed class EtcdSource(EtcdClient etcd, string snapshotPath, EtcdTarget 
                 .Order(StringComparer.Ordinal),
         ];
 
-    public async Task<Problem?> FindObstacleAsync(CancellationToken cancellationToken) =>
-        Pod is not null && await Pod.IsStoredInAsync(etcd, cancellationToken)
-            ? Problems.Of(
+    public async Task<Problem?> FindObstacleAsync(CancellationToken cancellationToken)
+    {
+        if (Pod is not null && await Pod.IsStoredInAsync(etcd, cancellationToken))
+            return Problems.Of(
                 ProblemReason.Failed,
                 "etcd backs the Kubernetes cluster that runs this shadow, which the switchover would make read-only;"
                     + " run 'store kubeadm migrate' or 'store migrate' on the etcd nodes instead"
+            );
+        return WouldDropCertificates && await CertificateProbe.RequiresAsync(etcd.Current.Options, cancellationToken)
+            ? Problems.Of(
+                ProblemReason.Failed,
+                "etcd requires client certificates, but this cluster would accept clients without one; require them on"
+                    + $" all client URLs (with the operator, use the TLS mode Mutual), or set --{CopyGate.OpenFlag}"
             )
             : null;
+    }
 
     /// <summary>
     /// A running cluster fails to fence etcd if another CORRUPT alarm is active, so that two cannot both take over.

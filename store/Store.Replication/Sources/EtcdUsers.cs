@@ -8,7 +8,8 @@ namespace Store.Replication.Sources;
 
 /// <summary>
 /// Replicates etcd's users and roles. etcd does not return password hashes, so each change requires a snapshot. It is
-/// downloaded while the keys continue to be replicated.
+/// downloaded while the keys continue to be replicated, unless etcd has enabled authentication: the target would serve
+/// the new keys to every client until it has the users.
 /// </summary>
 /// <param name="path">The temporary file for the snapshot.</param>
 /// <param name="copied">The version of the users that the target already has.</param>
@@ -17,12 +18,20 @@ sealed class EtcdUsers(EtcdClient etcd, string path, (bool Enabled, ulong Revisi
     /// <summary>etcd writes each request for the version to its log.</summary>
     const long CheckIntervalMs = 5_000;
 
+    /// <summary>The pause between downloads from etcd 3.4, which reports no version.</summary>
+    const long RefreshIntervalMs = 300_000;
+
     readonly CancellationTokenSource disposed = new();
     (bool Enabled, ulong Revision) known = copied;
     Task<AuthState>? download;
     long checkDueMs;
+    long refreshDueMs = Environment.TickCount64 + RefreshIntervalMs;
+    int logins;
     bool isDownloadFinal;
     bool isKnownFinal;
+
+    /// <summary>Whether the target serves clients, so that its users must be current before a switchover too.</summary>
+    public bool AreServed { get; init; }
 
     /// <summary>The users from the latest download, or <c>null</c> if the target's copy has the latest.</summary>
     public AuthState? Changed { get; private set; }
@@ -46,17 +55,22 @@ sealed class EtcdUsers(EtcdClient etcd, string path, (bool Enabled, ulong Revisi
     /// <param name="isFenced">Whether etcd is fenced. The method then waits until the users are current.</param>
     public async Task UpdateAsync(bool isFenced, TokenBucket throttle, CancellationToken cancellationToken)
     {
-        if (download is not null && (isFenced || download.IsCompleted))
+        // The client gets a token with its first request after etcd has enabled authentication.
+        var hasLoggedIn = logins != etcd.Current.Logins;
+        logins = etcd.Current.Logins;
+        var isUrgent = isFenced || (AreServed && hasLoggedIn && !known.Enabled);
+        if (download is not null && (isUrgent || download.IsCompleted))
             await CollectAsync(cancellationToken);
-        if (download is not null || (!isFenced && Environment.TickCount64 < checkDueMs))
+        if (download is not null || (!isUrgent && Environment.TickCount64 < checkDueMs))
             return;
         checkDueMs = Environment.TickCount64 + CheckIntervalMs;
         isKnownFinal &= isFenced;
-        if (!await HaveChangedAsync(isFenced, cancellationToken))
+        var version = await etcd.AuthVersionAsync(cancellationToken);
+        if (version is null ? !await MayHaveChangedAsync(isFenced, isUrgent, cancellationToken) : version == known)
             return;
         isDownloadFinal = isFenced;
         download = DownloadAsync(throttle, disposed.Token);
-        if (isFenced)
+        if (isUrgent || (AreServed && version is { Enabled: true } && !known.Enabled))
             await CollectAsync(cancellationToken);
     }
 
@@ -67,15 +81,14 @@ sealed class EtcdUsers(EtcdClient etcd, string path, (bool Enabled, ulong Revisi
     }
 
     /// <summary>etcd 3.4 reports no version, so only a snapshot of the fenced cluster is known to be current.</summary>
-    async Task<bool> HaveChangedAsync(bool isFenced, CancellationToken cancellationToken) =>
-        await etcd.AuthVersionAsync(cancellationToken) is { } version
-            ? version != known
-            : isFenced
-                && !isKnownFinal
-                && (
-                    known.Revision > AuthView.Initial.Revision
-                    || (await etcd.UsersAsync(cancellationToken)).Users.Count > 0
-                );
+    async Task<bool> MayHaveChangedAsync(bool isFenced, bool isUrgent, CancellationToken cancellationToken)
+    {
+        var isDue = isFenced ? !isKnownFinal : isUrgent || (AreServed && Environment.TickCount64 >= refreshDueMs);
+        if (!isDue)
+            return false;
+        refreshDueMs = Environment.TickCount64 + RefreshIntervalMs;
+        return known.Revision > AuthView.Initial.Revision || (await etcd.UsersAsync(cancellationToken)).Users.Count > 0;
+    }
 
     async Task CollectAsync(CancellationToken cancellationToken)
     {

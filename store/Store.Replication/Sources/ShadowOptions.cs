@@ -17,6 +17,15 @@ public sealed record ShadowOptions(
     /// <summary>The directory whose files replace <see cref="Credentials"/>, if any.</summary>
     public string? CredentialsDirectory { get; init; }
 
+    /// <summary>Whether the member would admit clients without a certificate, although no flag allows that.</summary>
+    public bool WouldDropCertificates { get; init; }
+
+    /// <summary>Whether the member has a client certificate or a password for etcd.</summary>
+    public bool HasCredentials => HasCertificate || Has(Credentials.PasswordFile, SourceDirectory.EtcdPasswordFile);
+
+    internal bool HasCertificate =>
+        Urls.Any(url => new Uri(url).Scheme == Uri.UriSchemeHttps) && Has(Credentials.CertFile, "tls.crt");
+
     /// <summary>Returns the settings for one connection. The directory may have gained or lost files.</summary>
     internal MemberOptions MemberAt(string url) =>
         CredentialsDirectory is { } directory
@@ -25,4 +34,7 @@ public sealed record ShadowOptions(
             {
                 Endpoint = new Uri(url),
             };
+
+    bool Has(string? flag, string file) =>
+        CredentialsDirectory is { } directory ? File.Exists(Path.Combine(directory, file)) : flag is not null;
 }

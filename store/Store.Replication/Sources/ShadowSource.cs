@@ -33,6 +33,7 @@ public sealed class ShadowSource(ShadowOptions options, string directory, TimePr
             {
                 Throttle = throttle,
                 Pod = PodIdentity.Current,
+                WouldDropCertificates = options.WouldDropCertificates,
             };
         });
     }

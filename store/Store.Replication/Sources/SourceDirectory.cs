@@ -11,6 +11,8 @@ namespace Store.Replication.Sources;
 /// </summary>
 public sealed class SourceDirectory : IDisposable
 {
+    internal const string EtcdPasswordFile = "etcd-root-password";
+
     readonly string root;
 
     /// <param name="parent">The directory in which to create this one.</param>
@@ -56,7 +58,7 @@ public sealed class SourceDirectory : IDisposable
     internal static MemberOptions EtcdAt(string url, string credentials)
     {
         var member = MemberAt(url, credentials);
-        var password = Path.Combine(credentials, "etcd-root-password");
+        var password = Path.Combine(credentials, EtcdPasswordFile);
         return File.Exists(password) ? member with { User = "root", PasswordFile = password } : member;
     }
 

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Store.Net.Connections;
 using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -177,6 +178,7 @@ sealed class InProcessCall
         features.Set<IHttpRequestFeature>(new HttpRequestFeature());
         features.Set<IHttpResponseFeature>(response);
         features.Set(outer.Features.Get<ClientConnection>());
+        features.Set(outer.Features.Get<ConnectionOrigin>());
         features.Set<IServiceProvidersFeature>(new ServiceProvidersFeature { RequestServices = outer.RequestServices });
         features.Set<IHttpConnectionFeature>(outer.Features.Get<IHttpConnectionFeature>());
         features.Set<IHttpResponseBodyFeature>(this);

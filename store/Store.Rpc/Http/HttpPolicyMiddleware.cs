@@ -28,6 +28,11 @@ public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard gua
     /// </summary>
     public async Task RequireRootAsync(HttpContext http, RequestDelegate next)
     {
+        if (access.Gate?.Rejection(http, isAdministration: false) is { Detail: var denial })
+        {
+            await PlainResponse.WriteAsync(http, StatusCodes.Status403Forbidden, PlainResponse.Text, denial + "\n");
+            return;
+        }
         var error = access.SetupRejection(http) is not null
             ? StoreError.UserEmpty
             : (await access.AdmitAsync(http, RequiredAccess.Administrative)).Error;

@@ -47,6 +47,7 @@ public sealed class RpcPipeline(
         new FlowControlStage(node, flow),
         new DecodingStage(),
         new PreconditionStage(node, flow.Scheduler.Scans, leaderLoss, options.Shutdown),
+        new CopyStage(access.Gate),
         new RoleStage(node, options.Role),
         new AuthenticationStage(access),
         new TenantStage(node, flow.Tenants),

@@ -26,6 +26,9 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
 
     public StreamAuthorizations Streams { get; } = StreamAuthorizations.Create(node);
 
+    /// <summary>The additional restriction of a copy, or <c>null</c> if the member is not one.</summary>
+    public CopyGate? Gate { get; init; }
+
     public bool IsAuthDisabled => !node.View.Auth.Enabled;
 
     /// <inheritdoc cref="TenantDirectory.IsInUse"/>

@@ -21,6 +21,7 @@ static class FlagTable
         .. DiscoveryFlags.All,
         .. SiteFlags.All,
         .. ShadowFlags.All,
+        .. CopyFlags.All,
         .. LogFlags.All,
         .. AuditFlags.All,
         .. TraceFlags.All,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Store.Api.Auth;
 using Store.Api.Tokens;
 using Store.Discovery;
 using Store.Net.Certificates;
@@ -51,6 +52,24 @@ public sealed record ServerOptions : NodeOptions
     /// Whether authentication may be enabled without peer certificates. See <see cref="PeerSecurityCheck"/>.
     /// </summary>
     public bool AllowsUnauthenticatedPeers { get; init; }
+
+    /// <summary>A peer URL that any host can use without a certificate, unless that is explicitly allowed.</summary>
+    public Uri? UnauthenticatedPeerUrl =>
+        ListenPeerUrls.FirstOrDefault(url =>
+            !AllowsUnauthenticatedPeers
+            && PeerSecurityCheck.AcceptsUnauthenticatedPeers(url, PeerTls.RequiresClientCertificate)
+        );
+
+    /// <summary>Whether a copy may be more open than its source. See <see cref="CopyGate"/>.</summary>
+    public bool AllowsUnauthenticatedClients { get; init; }
+
+    /// <summary>The names or IDs of the local users whom a copy trusts like its own user.</summary>
+    public ImmutableArray<string> TrustedLocalUsers { get; init; } = [];
+
+    /// <summary>Whether any client URL accepts clients without a certificate.</summary>
+    public bool HasOpenListener =>
+        !ClientTls.RequiresClientCertificate
+        || ListenClientUrls.Concat(ListenClientHttpUrls).Any(url => url.Scheme is "http" or "unix");
 
     /// <summary>The detected address that is advertised instead of localhost, or <c>null</c> if none is used.</summary>
     public IPAddress? DefaultHost { get; init; }

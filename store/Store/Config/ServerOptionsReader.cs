@@ -30,7 +30,7 @@ static class ServerOptionsReader
         {
             Discovery = DiscoveryFlags.Read(flags),
             Sites = SiteFlags.Read(flags),
-            Shadow = ShadowFlags.Read(flags),
+            Shadow = ShadowFlags.Read(flags, options),
             ReplicationCredentials = SiteFlags.CredentialsDirectory(flags),
             AutoCompactionMode = mode,
             AutoCompactionPeriod = period,

@@ -44,7 +44,7 @@ static class ShadowFlags
     ];
 
     /// <summary>Returns the settings, or <c>null</c> if the member is not a shadow.</summary>
-    public static ShadowOptions? Read(FlagValues flags)
+    public static ShadowOptions? Read(FlagValues flags, ServerOptions member)
     {
         var urls = flags[Source].List;
         if (urls.IsEmpty)
@@ -63,6 +63,7 @@ static class ShadowFlags
         )
         {
             CredentialsDirectory = ReadCredentialsDirectory(flags),
+            WouldDropCertificates = member is { HasOpenListener: true, AllowsUnauthenticatedClients: false },
         };
     }
 

@@ -66,7 +66,10 @@ static class ClientApi
         ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var timeToLive }
             ? new JsonWebTokens(node, key, timeToLive, Time)
             : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Tokens, Time);
-        var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement);
+        var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement)
+        {
+            Gate = CopyAccess.StartGate(options, node, logger, host.Lifetime.ApplicationStopping),
+        };
         audit?.Limiter.RequiresAuthentication = () => !access.IsAuthDisabled || options.AuthRequirement is not null;
         var leaderLoss = new LeaderLossMonitor(
             () => node.ExpectsLeader,
@@ -139,13 +142,8 @@ static class ClientApi
             Memory = options.Memory,
         };
 
-    public static PeerSecurityCheck PeerSecurityOf(ServerOptions options, INode node)
-    {
-        var open = options.ListenPeerUrls.FirstOrDefault(url =>
-            PeerSecurityCheck.AcceptsUnauthenticatedPeers(url, options.PeerTls.RequiresClientCertificate)
-        );
-        return new(options.AllowsUnauthenticatedPeers ? null : open, node);
-    }
+    public static PeerSecurityCheck PeerSecurityOf(ServerOptions options, INode node) =>
+        new(options.UnauthenticatedPeerUrl, node, isProtectedShadow: options.Shadow is { HasCredentials: true });
 
     static ImmutableArray<RpcMethod> Methods(
         ServerOptions options,

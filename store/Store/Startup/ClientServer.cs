@@ -137,6 +137,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
     {
         foreach (var port in ports.Clients.Concat(ports.Http))
             port.Release();
+        ports.Owner?.Release();
     }
 
     /// <summary>
@@ -186,6 +187,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             );
         foreach (var port in ports.Http)
             Listen(kestrel, port, tls, Open(Listener.HttpClients), clients, endpoints);
+        if (ports.Owner is { } owner)
+            Listen(kestrel, owner, tls, Listener.Clients, clients, endpoints);
         if (ports.Debug is { } debug)
             Listen(kestrel, debug, tls, Listener.Debug);
     }
@@ -227,6 +230,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                         connection.Features.Set(
                             connection.Features.Get<VirtualHost>() is null ? listener : listener.ForTenant()
                         );
+                        var isVerified = protocol == ClientProtocol.Tls && tls!.RequiresClientCertificate;
+                        connection.Features.Set(new ConnectionOrigin(connection, isVerified));
                         connection.Features.Set(new MetricsEndpoint.ScrapeLimiter());
                         return next(connection);
                     }

@@ -91,7 +91,7 @@ static class PeerPort
         application.Use(
             (http, next) => http.Features.GetRequiredFeature<ConnectionSlot>().Activity.ServeAsync(http, next)
         );
-        application.Run(http => HandleRequestAsync(http, node));
+        application.Run(http => HandleRequestAsync(http, options, node));
         try
         {
             await application.StartAsync(cancellationToken);
@@ -110,15 +110,19 @@ static class PeerPort
     {
         void Configure(ListenOptions listen)
         {
+            var usesTls = url.Scheme is "https" or "unixs";
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next =>
                 connection =>
                 {
                     limit.Enter(connection);
+                    connection.Features.Set(
+                        new ConnectionOrigin(connection, usesTls && tls!.RequiresClientCertificate)
+                    );
                     return next(connection);
                 }
             );
-            if (url.Scheme is "https" or "unixs")
+            if (usesTls)
                 tls!.Use(listen);
             else
                 InitialRead.AdmitPlaintext(listen);
@@ -154,12 +158,14 @@ static class PeerPort
         await PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
     }
 
-    static Task HandleRequestAsync(HttpContext http, StoreNode node)
+    static Task HandleRequestAsync(HttpContext http, ServerOptions options, StoreNode node)
     {
         Task TextAsync(string text, int status = StatusCodes.Status200OK) =>
             PlainResponse.WriteAsync(http, status, PlainResponse.Text, text);
 
         var loop = node.Loop;
+        if (!CopyAccess.AdmitsPeer(options, loop.View, http.Features.GetRequiredFeature<ConnectionOrigin>()))
+            return TextAsync("a peer of this shadow must run as its user\n", StatusCodes.Status403Forbidden);
         switch (http.Request.Path.Value)
         {
             case PeerHandshake.Path:

@@ -97,6 +97,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         LogStart();
         foreach (var notice in options.Notices)
             StartupLog.ConfigurationNotice(logger, notice);
+        CopyAccess.RequireSecurePeers(options);
         var tls = TlsStartup.ForClients(options, TimeProvider.System, logger);
         MetricRegistration.RegisterAll(options.FeatureGates);
         using var traces = OtlpTraces.Start(options.Traces, ServerVersion.Etcd);
@@ -115,6 +116,8 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         await using var ports = await ClientPorts.BindAsync(listeners, logging, TimeProvider.System, stopping);
         await using var node = await NodeStartup.StartAsync(options, TimeProvider.System, logger, stopping);
         await ports.BindDebugAsync(options.DataDirectory, stopping);
+        if (CopyAccess.HasOwnerSocket(options, node.Loop.View))
+            await ports.BindOwnerAsync(options.DataDirectory, stopping);
         await using (var server = await ClientServer.StartAsync(options, ports, tls, node, audit, lines, stopping))
         {
             using var serving = new CancellationTokenSource();

@@ -10,7 +10,7 @@ namespace Store.Server.Tests;
 public sealed class ShadowPodTests : IDisposable
 {
     readonly string root = Directory.CreateTempSubdirectory("shadow-pod-").FullName;
-    readonly EtcdManifest etcd;
+    EtcdManifest etcd;
 
     public ShadowPodTests()
     {
@@ -52,6 +52,22 @@ public sealed class ShadowPodTests : IDisposable
             },
             command.ToHashSet()
         );
+    }
+
+    [Fact]
+    public void The_member_rejects_the_certificates_that_etcd_has_revoked_or_does_not_list()
+    {
+        var list = Path.Combine(Directory.CreateDirectory($"{root}/revoked").FullName, "clients.crl");
+        var added = $"    - --client-crl-file={list}\n    - --client-cert-allowed-hostname=cp1\n    env:\n";
+        etcd = new(etcd.Text.Replace("    env:\n", added, StringComparison.Ordinal));
+        var pod = Create().Text;
+
+        var options = CommandLine.Read(CommandOf(pod, "store")[1..]);
+
+        Assert.All([options.ClientTls, options.PeerTls], tls =>
+            Assert.Equal((list, "cp1"), (tls.CrlFile, tls.AllowedHostNames.Single()))
+        );
+        Assert.Contains($"mountPath: {root}/revoked", pod);
     }
 
     [Fact]

@@ -60,11 +60,14 @@ sealed class ShadowPodBuilder(EtcdManifest etcd, ShadowRequest request)
     YamlMappingNode MemberContainer()
     {
         string[] security = [.. TlsFlags(), "client-cert-auth=true"];
+        string[] revoked = etcd.HostFile("client-crl-file") is { } list ? [$"crl-file={list}"] : [];
+        string[] restrictions = [.. revoked, .. AllowedNames()];
         string[] flags =
         [
             .. MemberFlags(),
             .. security,
             .. security.Select(flag => $"peer-{flag}"),
+            .. restrictions.SelectMany(flag => (string[])[$"client-{flag}", $"peer-{flag}"]),
             .. ClientFlags().Select(flag => $"shadow-{flag}"),
         ];
         var data = new HostMount(ShadowPod.DataDirectoryIn(request.Directory), IsWritable: true);
@@ -72,7 +75,7 @@ sealed class ShadowPodBuilder(EtcdManifest etcd, ShadowRequest request)
             ShadowPod.Member,
             ["store", .. Dashed(flags)],
             [data],
-            [.. TlsFlags(), .. ClientFlags()]
+            [.. TlsFlags(), .. revoked, .. ClientFlags()]
         );
         // The member then rejects `store standby promote`, after which the API server would stay on a read-only etcd.
         container.Add("env", new YamlSequenceNode(((string[])["namespace", "name", "uid"]).Select(PodVariable)));
@@ -122,6 +125,9 @@ sealed class ShadowPodBuilder(EtcdManifest etcd, ShadowRequest request)
                 ? $"{flag}={path}"
                 : throw new MigrationException($"the etcd manifest has no --{flag}; start a shadow with --shadow-of"),
         ];
+
+    string[] AllowedNames() =>
+        etcd.Flag("client-cert-allowed-hostname") is { } names ? [$"cert-allowed-hostname={names}"] : [];
 
     string[] ClientFlags() =>
         etcd.ClientFiles is var (ca, certificate, key) ? [$"cacert={ca}", $"cert={certificate}", $"key={key}"] : [];

@@ -4,6 +4,7 @@ using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Client;
 using Store.Protocol;
+using Store.Replication.Access;
 using Store.Replication.Sources;
 using Store.Startup;
 using static Store.Cli.Options.CommandOptions;
@@ -98,7 +99,16 @@ static class MigrateCommand
         var flags = FlagReader.WithVariables(parsed);
         using var etcd = new EtcdClient([.. urls.Select(url => new MemberClient(ConnectionSettings.Read(flags, url)))]);
         var switchOver = new SwitchOver(_ => requested.Task, "press Enter to switch over or Ctrl-C to cancel");
+        var requiresCertificates = CertificateProbe.RequiresAsync(
+            ConnectionSettings.Read(flags, urls[0]),
+            signals.Stopping
+        );
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
+        if (await requiresCertificates)
+        {
+            new SourceAccessFile(member.DataDirectory).Write(new(CertificateRule.Inherited, DeniedAfterMs: null));
+            Console.WriteLine("etcd requires client certificates, so start the member with etcd's TLS flags.");
+        }
         var log = member.WalDirectory is { } directory ? $"{ShellWords.Flag("--wal-dir", directory)} " : "";
         Console.WriteLine(
             "Stop etcd and start StoreCluster in its place: store"
