@@ -16,6 +16,13 @@ public sealed record BackupStatus
     [Doc("Identifies this cluster's backups at the location. Use it as backupSetID in a restore.")]
     public string? BackupSetId { get; init; }
 
+    [JsonPropertyName("cloneBackupSetIDs")]
+    [Doc(
+        "The backup sets of copies of this cluster that use the same location. A restore from that location must then"
+            + " name a backup set; a StoreRestore of this cluster does so by default."
+    )]
+    public IReadOnlyList<string>? CloneBackupSetIds { get; init; }
+
     [Doc(
         "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private"
             + " key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER |"
@@ -32,6 +39,9 @@ public sealed record BackupStatus
     [JsonPropertyName("olderRecoveryPoints")]
     [Doc("Recovery points that precede recoverableFrom, oldest first. At most the latest 100 are listed.")]
     public IReadOnlyList<RecoveryPointStatus>? OlderRecoveryPoints { get; init; }
+
+    [Doc("Periods before recoverableFrom whose backups are damaged or were never taken, oldest first.")]
+    public IReadOnlyList<RecoveryHoleStatus>? Holes { get; init; }
 
     [Doc(
         "End of the recovery window. Every write that was acknowledged before this time can be restored. Unless other"
@@ -63,6 +73,21 @@ public sealed record RecoveryPointStatus
 
     [Doc("End of a range in which any point in time can be restored. Absent for a single recovery point.")]
     public DateTime? Until { get; init; }
+}
+
+public sealed record RecoveryHoleStatus
+{
+    [Doc("The last recovery point before the hole.")]
+    public required DateTime From { get; init; }
+
+    [Doc("The first recovery point after the hole.")]
+    public required DateTime Until { get; init; }
+
+    [Doc("The first revision in the hole. Absent if no revision is missing.")]
+    public long? FirstRevision { get; init; }
+
+    [Doc("The last revision in the hole. Absent if no revision is missing.")]
+    public long? LastRevision { get; init; }
 }
 
 public sealed record FullBackupStatus

@@ -124,4 +124,12 @@ public sealed record RestoreSpec
     [Doc("The revision to restore, such as 120000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? Revision { get; init; }
+
+    [Doc(
+        "With 'revision', restores the last leases, users and roles that the revision had by this time, instead of"
+            + " its first ones. For the backup in backupRef, it is that backup's time."
+    )]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Timestamp]
+    public string? AsOf { get; init; }
 }

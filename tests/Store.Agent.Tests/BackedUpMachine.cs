@@ -146,14 +146,17 @@ sealed class BackedUpMachine : IDisposable
             is not { } run
         )
             return false;
-        await new BackupMerger(Catalog, reader, Writer, Scratch, "test").RunAsync(
+        await MergeAsync(run, cancellationToken);
+        return true;
+    }
+
+    public Task<Manifest> MergeAsync(MergeBatch run, CancellationToken cancellationToken) =>
+        new BackupMerger(Catalog, new(Target, key), Writer, Scratch, "test").RunAsync(
             run,
             BackupName.NewId(Now, ids++),
             TokenBucket.Unlimited,
             cancellationToken
         );
-        return true;
-    }
 
     /// <summary>
     /// Restores the state as a new process would, using only the backup target and the owner's key. The revision is not

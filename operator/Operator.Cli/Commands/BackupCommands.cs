@@ -93,6 +93,16 @@ static class BackupCommands
         );
         foreach (var older in window?.OlderRecoveryPoints ?? [])
             Terminal.Print($"  Older recovery window: {Period(older.From, older.Until)}");
+        foreach (var hole in window?.Holes ?? [])
+            Terminal.Print(
+                $"  Cannot be restored: {Period(hole.From, hole.Until)}"
+                    + (hole.FirstRevision is null ? "" : $" (revisions {hole.FirstRevision} to {hole.LastRevision})")
+            );
+        if (window?.CloneBackupSetIds is { } clones)
+            Terminal.Print(
+                $"This cluster's backup set is {window.BackupSetId}. Its clones at the same location have"
+                    + $" {string.Join(", ", clones)}"
+            );
         if (Conditions.Find(cluster.Status?.Conditions, ConditionTypes.BackupReady) is { Status: not "True" } problem)
             Terminal.Print($"{problem.Reason}: {problem.Message}");
         foreach (var restore in restores)

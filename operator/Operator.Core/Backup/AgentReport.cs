@@ -26,15 +26,21 @@ public sealed record AgentReport
     /// </summary>
     public string? Directory { get; init; }
 
+    /// <summary>The backup set of the agent's member. Agents of version 0.1.0 do not report it.</summary>
+    public string? BackupSet { get; init; }
+
+    /// <summary>The backup sets of clones that have the cluster's incarnation and location.</summary>
+    public IReadOnlyList<string>? Clones { get; init; }
+
     /// <summary>
     /// The value that distinguishes a cluster from its clone, or <c>null</c> if the members have none. The cluster ID
     /// is not sufficient, because Velero copies it along with the volumes into another namespace.
     /// </summary>
     [JsonIgnore]
-    public string? Incarnation =>
-        Directory?.Split('-') is [_, { Length: 16 } incarnation] && incarnation.All(char.IsAsciiHexDigitLower)
-            ? incarnation
-            : null;
+    public string? BackupSetId =>
+        IsId(BackupSet) ? BackupSet
+        : Directory?.Split('-') is [_, var incarnation] && IsId(incarnation) ? incarnation
+        : null;
 
     /// <summary>
     /// The fingerprint of the public encryption key, or <c>null</c> if backups use a symmetric key or are unencrypted.
@@ -52,6 +58,9 @@ public sealed record AgentReport
     /// <see cref="RecoveryWindow.MaxCount"/> windows.
     /// </summary>
     public IReadOnlyList<RecoveryWindow>? Older { get; init; }
+
+    /// <summary>The periods between the windows that are damaged or were never backed up, oldest first.</summary>
+    public IReadOnlyList<AgentHole>? Holes { get; init; }
 
     /// <summary>The periods in which a timestamp may match more than one revision, because a clock was wrong.</summary>
     public IReadOnlyList<AgentAmbiguity>? Ambiguous { get; init; }
@@ -99,7 +108,8 @@ public sealed record AgentReport
     [JsonIgnore]
     public bool HasPlausibleTimes =>
         new[] { RecoverableFrom, RecoverableTo, LastFull?.Time, LastFailure?.At, LastVerification?.At }.All(IsPlausible)
-        && (Older ?? []).OfType<RecoveryWindow>().All(each => IsPlausible(each.From) && IsPlausible(each.Until));
+        && (Older ?? []).OfType<RecoveryWindow>().All(each => IsPlausible(each.From) && IsPlausible(each.Until))
+        && (Holes ?? []).OfType<AgentHole>().All(each => IsPlausible(each.From) && IsPlausible(each.Until));
 
     /// <summary>
     /// Returns a copy of the report in which each string is truncated to one short line and each list is limited in
@@ -111,7 +121,14 @@ public sealed record AgentReport
             Location = Sanitize(Location),
             ClusterId = Sanitize(ClusterId),
             Directory = Sanitize(Directory),
-            PublicKey = PublicKey is { Length: 16 } key && key.All(char.IsAsciiHexDigitLower) ? key : null,
+            PublicKey = IsId(PublicKey) ? PublicKey : null,
+            BackupSet = IsId(BackupSet) ? BackupSet : null,
+            Clones = Clones?.Where(IsId).Take(RecoveryWindow.MaxCount).ToList() is { Count: > 0 } clones
+                ? clones
+                : null,
+            Holes = Holes?.OfType<AgentHole>().Take(RecoveryWindow.MaxCount).ToList() is { Count: > 0 } holes
+                ? holes
+                : null,
             Older = Older?.OfType<RecoveryWindow>().Take(RecoveryWindow.MaxCount).ToList(),
             Ambiguous = Ambiguous?.OfType<AgentAmbiguity>().Take(RecoveryWindow.MaxCount).ToList()
                 is { Count: > 0 } periods
@@ -131,6 +148,8 @@ public sealed record AgentReport
                 }
                 : null,
         };
+
+    static bool IsId(string? text) => text is { Length: 16 } && text.All(char.IsAsciiHexDigitLower);
 
     static bool IsPlausible(DateTimeOffset? time) => time is null or { UtcDateTime.Year: >= 1970 and < 9000 };
 
@@ -191,7 +210,7 @@ static class AgentReports
             .ByNumber()
             .Select(pair => pair.Value)
             .Where(agent => agent.HasScanned)
-            .GroupBy(agent => (agent.Directory, agent.PublicKey, agent.FullBackups, agent.LastFull))
+            .GroupBy(agent => (agent.Directory, agent.BackupSetId, agent.PublicKey, agent.FullBackups, agent.LastFull))
             .MaxBy(same => (same.Count(), same.Any(agent => ReferenceEquals(agent, trusted))))
             ?.First();
     }
@@ -216,6 +235,9 @@ public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
     /// </summary>
     public static readonly TimeSpan MaxDistance = TimeSpan.FromMinutes(4);
 }
+
+/// <summary>A period that cannot be restored, between two recovery points that can.</summary>
+public sealed record AgentHole(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision);
 
 /// <summary>A period in which a timestamp may correspond to any revision in the given range.</summary>
 public sealed record AgentAmbiguity(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision);

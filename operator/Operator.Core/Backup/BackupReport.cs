@@ -24,11 +24,13 @@ static class BackupReport
         var fresh = new BackupStatus
         {
             Location = trusted.Location,
-            BackupSetId = majority.Incarnation,
+            BackupSetId = majority.BackupSetId,
+            CloneBackupSetIds = majority.Clones,
             PublicKey = majority.PublicKey,
             // Agents round the start up to a whole second, which the end may not have reached yet.
             RecoverableFrom = trusted.RecoverableFrom > until ? null : TruncateToSeconds(trusted.RecoverableFrom),
             OlderRecoveryPoints = Older(trusted),
+            Holes = trusted.Holes?.Select(HoleStatusOf).ToList(),
             RecoverableUntil = TruncateToSeconds(until),
             RecoverableRevision = until is null ? null : trusted.RecoverableRevision,
             FullBackupCount = majority.FullBackups,
@@ -101,8 +103,12 @@ static class BackupReport
         if (
             before is null
             || !(before.OlderRecoveryPoints ?? []).SequenceEqual(fresh.OlderRecoveryPoints ?? [])
+            || !(before.Holes ?? []).SequenceEqual(fresh.Holes ?? [])
+            || !(before.CloneBackupSetIds ?? []).SequenceEqual(fresh.CloneBackupSetIds ?? [])
             || before with
             {
+                Holes = fresh.Holes,
+                CloneBackupSetIds = fresh.CloneBackupSetIds,
                 OlderRecoveryPoints = fresh.OlderRecoveryPoints,
                 RecoverableUntil = fresh.RecoverableUntil,
                 RecoverableRevision = fresh.RecoverableRevision,
@@ -125,6 +131,15 @@ static class BackupReport
                 }),
             ]
             : null;
+
+    static RecoveryHoleStatus HoleStatusOf(AgentHole hole) =>
+        new()
+        {
+            From = TruncateToSeconds(hole.From)!.Value,
+            Until = TruncateToSeconds(hole.Until)!.Value,
+            FirstRevision = hole.FirstRevision <= hole.LastRevision ? hole.FirstRevision : null,
+            LastRevision = hole.FirstRevision <= hole.LastRevision ? hole.LastRevision : null,
+        };
 
     static DateTime? TruncateToSeconds(DateTimeOffset? time) =>
         time is { UtcTicks: var ticks }

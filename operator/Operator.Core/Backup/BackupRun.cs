@@ -211,7 +211,7 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
         {
             // The incarnation keeps a restore of this StoreBackup from using the backups of a clone with the same
             // cluster ID.
-            BackupSetId = newest.Incarnation ?? status.ClusterId,
+            BackupSetId = newest.BackupSetId ?? status.ClusterId,
             Location = newest.Location,
             Id = full.Id,
             Revision = full.Revision,

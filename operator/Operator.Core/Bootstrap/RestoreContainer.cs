@@ -47,6 +47,8 @@ public static class RestoreContainer
             $"--initial-cluster-token={member.ClusterToken}",
             MemberName.PeerUrlFlag + member.Name.PeerUrl(cluster.Namespace()),
         ];
+        if (mounts.Variables.Count > 0)
+            container.Env = [.. container.Env ?? [], .. mounts.Variables];
         container.Resources = ContainerResources.Store(cluster.Spec, ContainerNames.Restore);
         container.VolumeMounts = [PodVolumes.Data(), .. mounts.Mounts];
         pod.Spec.InitContainers = [container, .. pod.Spec.InitContainers ?? []];

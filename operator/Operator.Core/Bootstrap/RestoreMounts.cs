@@ -22,6 +22,9 @@ sealed record RestoreMounts(
 
     const string Scratch = $"--scratch-dir={ScratchPath}";
 
+    /// <summary>The settings that are variables, because a store of version 0.1.0 rejects them as flags.</summary>
+    public IReadOnlyList<V1EnvVar> Variables { get; init; } = [];
+
     /// <summary>Builds the arguments, mounts and volumes for a restore source.</summary>
     /// <param name="name">The prefix of the volume names.</param>
     public static RestoreMounts Build(string name, RestoreSpec restore, PlatformPolicy platform) =>
@@ -44,7 +47,10 @@ sealed record RestoreMounts(
             [$"--location={mounts.Location}", .. mounts.Arguments(), .. RecoveryPointArguments(restore), Scratch],
             [.. mounts.Mounts()],
             [.. mounts.Volumes()]
-        );
+        )
+        {
+            Variables = restore.AsOf is { } time ? [new() { Name = "STORE_RESTORE_AS_OF", Value = time }] : [],
+        };
     }
 
     static RestoreMounts ForFile(BackupMounts mounts, string path) =>

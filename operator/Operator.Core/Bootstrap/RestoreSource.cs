@@ -45,6 +45,7 @@ public closed record RestoreSource
                     BackupSetId = backup.BackupSetId,
                     Time = requested.Time,
                     Revision = requested is { Time: null, Revision: null } ? revision : requested.Revision,
+                    AsOf = requested is { Time: null, Revision: null } ? EndOfSecond(backup.Time) : requested.AsOf,
                 }
             ),
             { Phase: StoreBackupStatus.Succeeded } => new Pending(
@@ -58,6 +59,9 @@ public closed record RestoreSource
             ),
         };
     }
+
+    /// <summary>A status may have only the whole seconds of a backup's time.</summary>
+    static string? EndOfSecond(DateTime? time) => time is null ? null : $"{time:s}.999Z";
 
     /// <summary>
     /// Returns the restore source of the current incarnation. The source recorded in the status takes precedence over

@@ -129,7 +129,7 @@ static class RestorePlan
             : source;
 
     static string? OwnBackupSet(RestoreContext context) =>
-        context.Agents.MajorityReport()?.Incarnation ?? context.Cluster!.Status!.Backup?.BackupSetId;
+        context.Agents.MajorityReport()?.BackupSetId ?? context.Cluster!.Status!.Backup?.BackupSetId;
 
     /// <summary>
     /// Rejects a restore that uses the backup agents' Secret if that Secret contains no private key. This check must
@@ -173,6 +173,9 @@ static class RestorePlan
             return $"{Format(time)} is ambiguous, because a member's clock was wrong or was changed. It could"
                 + $" correspond to any revision from {ambiguity.FirstRevision} to {ambiguity.LastRevision}; create a"
                 + $" new StoreRestore with spec.revision";
+        if (known.Holes?.FirstOrDefault(each => each.From < time && time < each.Until) is { } hole)
+            return $"the backups of {Format(time)} are damaged or were never taken; the nearest recovery points are"
+                + $" {Format(hole.From)} and {Format(hole.Until)}. Create a new StoreRestore with one of these times";
         return time > until
             ? $"waiting for the backups to reach {text}; the latest recovery point is {until:u}"
             : CheckOlderRecoveryPoints(first, time, known.Older ?? [], status);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Scratch;
@@ -34,10 +35,8 @@ public sealed class BackupCreator(
     const int StagesPerSecond = 8;
 
     /// <summary>Takes a full backup.</summary>
-    /// <param name="newest">
-    /// The latest backup. If the member's state continues from that backup, the new backup becomes part of the same
-    /// history.
-    /// </param>
+    /// <param name="newest">The latest backup that led to the member's data.</param>
+    /// <param name="lineage">The new backup is part of its history, if the member still continues that.</param>
     /// <param name="sequence">See <see cref="Manifest.Sequence"/>.</param>
     /// <param name="onStarted">
     /// A callback that receives the draft manifest long before the backup is published, so that incremental backups can
@@ -45,6 +44,7 @@ public sealed class BackupCreator(
     /// </param>
     public async Task<Manifest> CreateFullAsync(
         Manifest? newest,
+        Lineage lineage,
         long sequence,
         Action<Manifest> onStarted,
         CancellationToken cancellationToken
@@ -57,11 +57,16 @@ public sealed class BackupCreator(
             fullRateLimit,
             cancellationToken
         ) ?? throw new BackupException(BackupFailure.Member, "the member rejected the request for a full snapshot");
-        var draft = CreateDraft(copy.Header) with { Sequence = sequence };
-        if (newest is not null && ContinuesFrom(copy.Header, newest))
-            draft = draft with { History = newest.History };
-        else // The times before a new history belong to the previous one.
-            draft = draft with { Points = [draft.Points[^1]] };
+        var draft = CreateDraft(copy.Header, lineage) with { Sequence = sequence };
+        var previous = newest is not null && BackupComparison.ContinuesFrom(copy.Header, newest) ? newest : null;
+        // The times before a fork or a gap belong to the previous history.
+        var hasEarlierPoints = previous is not null && lineage.Forks.All(fork => fork.History != previous.History);
+        draft = draft with
+        {
+            History = previous is not null && previous.History == lineage.History ? previous.History : draft.History,
+            Previous = previous?.To,
+            Points = hasEarlierPoints ? draft.Points : [draft.Points[^1]],
+        };
         onStarted(draft);
         return await StoreAsync(copy, draft, fullRateLimit, cancellationToken);
     }
@@ -76,6 +81,7 @@ public sealed class BackupCreator(
     /// </returns>
     public async Task<Manifest?> CreateIncrementalAsync(
         Manifest after,
+        Lineage lineage,
         bool withHash,
         CancellationToken cancellationToken
     )
@@ -87,9 +93,9 @@ public sealed class BackupCreator(
             IncrementalRateLimit,
             cancellationToken
         );
-        if (copy is null || !ContinuesFrom(copy.Header, after))
+        if (copy is null || !BackupComparison.ContinuesFrom(copy.Header, after))
             return null;
-        var draft = CreateDraft(copy.Header) with
+        var draft = CreateDraft(copy.Header, lineage) with
         {
             Kind = BackupKind.Incremental,
             From = after.To,
@@ -107,18 +113,6 @@ public sealed class BackupCreator(
     internal static string NewId(DateTimeOffset now) =>
         BackupName.NewId(now, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))));
 
-    /// <summary>
-    /// Returns whether the member's history continues from a backup. The backup set and revision are not sufficient,
-    /// because reverted disks or a standby that rejoins can reach the same revisions with different content. The log
-    /// can advance less than the revision, because a standby applies many revisions with one entry.
-    /// </summary>
-    static bool ContinuesFrom(CopyHeader head, Manifest after) =>
-        BackupName.DirectoryOf(BackupName.FormatId(head.ClusterId), BackupName.FormatId(head.Incarnation))
-            == after.DirectoryPath
-        && head.HasAfterChecksum
-        && head.AfterChecksum == after.RevisionChecksum
-        && head.AppliedIndex >= after.AppliedIndex;
-
     async Task<Manifest> StoreAsync(
         SnapshotStream copy,
         Manifest draft,
@@ -133,7 +127,7 @@ public sealed class BackupCreator(
     }
 
     /// <summary>Creates the draft manifest of a full backup that starts a new history.</summary>
-    Manifest CreateDraft(CopyHeader head)
+    Manifest CreateDraft(CopyHeader head, Lineage lineage)
     {
         if (FeatureLevels.CheckCluster(head.FeatureLevel) is { } problem)
             throw new BackupException(BackupFailure.Misconfigured, $"the agent cannot take a backup: {problem}");
@@ -143,6 +137,8 @@ public sealed class BackupCreator(
             FeatureLevel = head.FeatureLevel,
             Id = id,
             History = id,
+            Forks = lineage.Forks is [] ? null : [.. lineage.Forks],
+            Recovery = lineage.Recovery,
             Kind = BackupKind.Full,
             ClusterId = BackupName.FormatId(head.ClusterId),
             Incarnation = BackupName.FormatId(head.Incarnation),

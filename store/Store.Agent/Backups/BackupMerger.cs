@@ -8,7 +8,7 @@ namespace Store.Agent.Backups;
 
 /// <summary>
 /// Merges incremental backups. The merged backup is published before the originals are removed, so a restore is
-/// possible at any time during the merge.
+/// possible at any time during the merge. It keeps every recovery point and every state of the originals.
 /// </summary>
 sealed class BackupMerger(
     BackupCatalog catalog,
@@ -57,13 +57,13 @@ sealed class BackupMerger(
     )
     {
         using var unpacked = await UnpackedBackups.OpenAsync(
-            new(incrementals, draft.To),
+            new(incrementals, draft.To) { State = BackupStates.Last(draft) },
             reader,
             scratch,
             cancellationToken
         );
         using var image = await Task.Run(
-            () => new SnapshotImage(unpacked.Backend.Buckets, cancellationToken),
+            () => new SnapshotImage(unpacked.Merge(), cancellationToken),
             cancellationToken
         );
         return await writer.WriteAsync(

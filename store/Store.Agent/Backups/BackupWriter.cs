@@ -55,13 +55,15 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         CancellationToken cancellationToken
     )
     {
-        var reader = new BackupReader(target, key);
+        var reader = new BackupReader(target, key) { DamageCatalog = catalog };
         var parts = ImmutableArray.CreateBuilder<Part>();
         var contents = ImmutableArray.CreateBuilder<BackupContent>();
         foreach (var incremental in incrementals)
         {
             contents.AddRange(
-                incremental.Contents.Select(content => content with { FirstPart = parts.Count + content.FirstPart })
+                BackupStates
+                    .Contents(incremental)
+                    .Select(content => content with { FirstPart = parts.Count + content.FirstPart })
             );
             for (var number = 0; number < incremental.Parts.Length; number++)
             {

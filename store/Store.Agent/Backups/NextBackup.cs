@@ -48,19 +48,24 @@ public closed record NextBackup
 {
     public sealed record Nothing : NextBackup;
 
-    public sealed record Full(string Reason) : NextBackup;
+    public sealed record Full(string Reason) : NextBackup
+    {
+        /// <summary>Whether later backups must not depend on the existing ones.</summary>
+        public bool StartsHistory { get; init; }
+    }
 
     /// <summary>An incremental backup is due.</summary>
     /// <param name="After">The last backup of the chain that the new backup extends.</param>
     public sealed record Incremental(Manifest After) : NextBackup;
 
     /// <summary>Returns the backup that is due.</summary>
-    /// <param name="backups">The backups of this cluster.</param>
+    /// <param name="backups">The backups of the member's history.</param>
     /// <param name="isFullInProgress">
     /// Whether a full backup is in progress or has just failed, in which case no other full backup is started.
     /// </param>
     /// <param name="inProgress">The draft manifest of the full backup in progress, once it is known.</param>
     /// <param name="keyId">The ID of the current encryption key, or <c>null</c> without encryption.</param>
+    /// <param name="hasUnrecordedClone">See <see cref="Lineage.HasUnrecordedClone"/>.</param>
     public static NextBackup Decide(
         IReadOnlyCollection<Manifest> backups,
         MemberStatus member,
@@ -69,7 +74,8 @@ public closed record NextBackup
         bool isFullInProgress,
         Manifest? inProgress = null,
         FullBackupRequest? request = null,
-        string? keyId = null
+        string? keyId = null,
+        bool hasUnrecordedClone = false
     )
     {
         if (FindChainEnd(backups, inProgress) is not { } end)
@@ -91,7 +97,7 @@ public closed record NextBackup
                 : BackupSchedule.IdleInterval;
         var interval = member.Revision > end.To ? schedule.IncrementalInterval : quiet;
         // A backup with a future timestamp has an unknown age, so it does not delay the next backup.
-        return HasChanged(member, end) && (now < end.Time || now - end.Time >= interval)
+        return hasUnrecordedClone || (HasChanged(member, end) && (now < end.Time || now - end.Time >= interval))
             ? new Incremental(end)
             : new Nothing();
     }

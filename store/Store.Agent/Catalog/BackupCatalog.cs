@@ -31,6 +31,8 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         StringComparer.Ordinal
     );
 
+    readonly DamagedParts damagedParts = new(target);
+
     /// <summary>Lists the backup target and returns its backups.</summary>
     /// <param name="directory">The directory of one cluster, or an empty string for all clusters.</param>
     public async Task<CatalogContent> ReadAsync(string directory, CancellationToken cancellationToken)
@@ -40,25 +42,46 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         for (var attempt = 1; ; attempt++)
         {
             List<BackupException> unusable = [];
-            var missingNames = await RefreshAsync(prefix, unusable, cancellationToken);
+            var listing = await target.ListAsync(prefix, cancellationToken);
+            var missingNames = await RefreshAsync(prefix, listing, unusable, cancellationToken);
             // A merge can remove incremental backups after they were listed, and the merged backup appears only in the
             // next listing. Some servers also keep listing objects that they have lost.
             if (missingNames.Count == 0 || missingNames.SequenceEqual(before) || attempt == MaxListings)
-                return BuildContent(prefix, unusable, [.. missingNames.Intersect(before)]);
+            {
+                var damaged = await damagedParts.CheckAsync(listing, Cached, cancellationToken);
+                return BuildContent(prefix, unusable, damaged, [.. missingNames.Intersect(before)]);
+            }
             before = missingNames;
         }
     }
+
+    /// <summary>Like <see cref="ReadAsync"/> for all clusters, and also checks that all parts exist.</summary>
+    public async Task<CatalogContent> InspectAsync(CancellationToken cancellationToken)
+    {
+        await ReadAsync("", cancellationToken);
+        await FindIncompleteAsync("", cancellationToken);
+        return await ReadAsync("", cancellationToken);
+    }
+
+    /// <summary>Marks a published backup as unusable, also for other processes.</summary>
+    internal Task ReportDamageAsync(Manifest backup, int part, CancellationToken cancellationToken) =>
+        Cached(BackupName.ForManifest(backup)) is null
+            ? Task.CompletedTask
+            : damagedParts.ReportAsync(backup, part, cancellationToken);
+
+    Manifest? Cached(string name) => cache.GetValueOrDefault(name).Manifest;
 
     /// <summary>Updates the cache from a new listing.</summary>
     /// <returns>The names of manifests that are listed but do not exist.</returns>
     async Task<List<string>> RefreshAsync(
         string prefix,
+        IReadOnlyList<StoredObject> listing,
         List<BackupException> unusable,
         CancellationToken cancellationToken
     )
     {
         List<string> missing = [];
-        var names = (await target.ListAsync(prefix, cancellationToken))
+        var names = listing
             .Where(stored => BackupName.IsManifest(stored.Name))
             .ToDictionary(stored => stored.Name, StringComparer.Ordinal);
         foreach (
@@ -151,15 +174,25 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 
     /// <summary>Builds the result from the cache.</summary>
     /// <param name="unusable">The errors of the manifests that are already known to be unusable.</param>
+    /// <param name="errors">The errors of the manifests that have a damaged part.</param>
     /// <param name="lost">The manifests that do not exist but still appeared in a repeated listing.</param>
-    CatalogContent BuildContent(string prefix, List<BackupException> unusable, List<string> lost)
+    CatalogContent BuildContent(
+        string prefix,
+        List<BackupException> unusable,
+        Dictionary<string, BackupException> errors,
+        List<string> lost
+    )
     {
         List<Manifest> backups = [];
+        List<Manifest> damaged = [];
         foreach (
             var (name, (manifest, _)) in cache.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal))
         )
-            if (incomplete.TryGetValue(name, out var error))
+            if (incomplete.TryGetValue(name, out var error) || errors.TryGetValue(name, out error))
+            {
                 unusable.Add(error);
+                damaged.Add(manifest);
+            }
             else
                 backups.Add(manifest);
         unusable.AddRange(
@@ -172,7 +205,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
                     ManifestName = name,
                 })
         );
-        return new(backups, unusable);
+        return new(backups, unusable) { Damaged = damaged };
     }
 
     /// <summary>
@@ -298,42 +331,59 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
     )
     {
         rejected.Clear();
-        // Copy the cached manifests before listing the objects. Parts are written before their manifest, so the listing
-        // must contain every part of the copied manifests. A backup that is removed in the meantime is dropped at the
-        // next refresh.
-        var manifests = cache.Where(each => each.Value.Manifest.DirectoryPath == directory).ToList();
-        var objects = await target.ListAsync(directory + "/", cancellationToken);
-        var sizes = objects.ToDictionary(stored => stored.Name, stored => stored.Bytes, StringComparer.Ordinal);
-        foreach (var (name, (manifest, _)) in manifests)
-        {
-            if (FindDefect(manifest, sizes) is { } defect)
-                incomplete[name] = new(BackupFailure.Damaged, $"{name}: {defect}; the backup is unusable")
-                {
-                    ManifestName = name,
-                };
-            else
-                incomplete.TryRemove(name, out _);
-        }
+        damagedParts.ForgetResults();
+        var (objects, defects) = await FindIncompleteAsync(directory + "/", cancellationToken);
+        foreach (var (backup, part) in defects)
+            await ReportDamageAsync(backup, part, cancellationToken);
         var orphans = grace.Expired(FindOrphans(objects));
         foreach (var name in orphans)
             await DeleteAsync(name, cancellationToken);
         return orphans.Count;
     }
 
+    /// <summary>Lists all objects, and marks the cached backups with missing or truncated parts as unusable.</summary>
+    async Task<(IReadOnlyList<StoredObject> Objects, List<(Manifest Backup, int Part)> Defects)> FindIncompleteAsync(
+        string prefix,
+        CancellationToken cancellationToken
+    )
+    {
+        // Copy the cached manifests before listing the objects. Parts are written before their manifest, so the listing
+        // must contain every part of the copied manifests. A backup that is removed in the meantime is dropped at the
+        // next refresh.
+        var manifests = cache.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+        var objects = await target.ListAsync(prefix, cancellationToken);
+        var sizes = objects.ToDictionary(stored => stored.Name, stored => stored.Bytes, StringComparer.Ordinal);
+        List<(Manifest, int)> defects = [];
+        foreach (var (name, (manifest, _)) in manifests)
+        {
+            if (sizes.ContainsKey(name) && FindDefect(manifest, sizes) is var (part, defect))
+            {
+                incomplete[name] = new(BackupFailure.Damaged, $"{name}: {defect}; the backup is unusable")
+                {
+                    ManifestName = name,
+                };
+                defects.Add((manifest, part));
+            }
+            else
+                incomplete.TryRemove(name, out _);
+        }
+        return (objects, defects);
+    }
+
     /// <summary>
     /// Checks the existence and size of a backup's parts against a listing. The content of the parts is checked
     /// separately: after the upload, during restore verification and during a restore.
     /// </summary>
-    static string? FindDefect(Manifest manifest, Dictionary<string, long> sizes)
+    static (int Part, string Defect)? FindDefect(Manifest manifest, Dictionary<string, long> sizes)
     {
         for (var number = 0; number < manifest.Parts.Length; number++)
         {
             var part = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
             var expected = manifest.Parts[number].StoredBytes;
             if (!sizes.TryGetValue(part, out var size))
-                return $"the object {part} is missing";
+                return (number, $"the object {part} is missing");
             if (size != expected)
-                return $"the object {part} has {size} bytes instead of {expected}";
+                return (number, $"the object {part} has {size} bytes instead of {expected}");
         }
         return null;
     }

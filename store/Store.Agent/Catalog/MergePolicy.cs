@@ -24,8 +24,8 @@ sealed record MergeBatch(IReadOnlyList<Manifest> Incrementals, bool IsRewritten)
 
 /// <summary>
 /// Selects the incremental backups to merge. A sequence of consecutive backups at one merge level is merged into a
-/// single backup at the next level. As a result, the number of backups grows logarithmically, and each change is copied
-/// only a few times. Large backups are concatenated only once.
+/// single backup at the next level. As a result, the number of backups stays small, and each change is copied only a
+/// few times. Large backups are concatenated only once.
 /// </summary>
 /// <example>
 /// An incremental backup every 2 s yields 43,200 backups per day. At 10 writes per second, they are merged into 42
@@ -40,8 +40,8 @@ static class MergePolicy
     public const long MaxRewriteBytes = ScratchFile.MaxMemoryBytes;
 
     /// <summary>
-    /// The maximum number of recovery points in a merged backup. The limit keeps a manifest small even if the backup
-    /// spans months. A requested time between two retained recovery points resolves to the earlier point.
+    /// The number of recovery points above which merged backups are not merged again. A merge keeps every point, so
+    /// their manifests would not become smaller.
     /// </summary>
     const int MaxPoints = 4096;
 
@@ -64,7 +64,11 @@ static class MergePolicy
         )
         {
             List<Manifest> run = [];
-            foreach (var incremental in level.OrderBy(incremental => (incremental.To, incremental.AppliedIndex)))
+            foreach (
+                var incremental in level.OrderBy(incremental =>
+                    (incremental.Position, incremental.From, incremental.Time)
+                )
+            )
             {
                 if (run.Count > 0 && incremental.From != run[^1].To)
                     run.Clear();
@@ -72,7 +76,7 @@ static class MergePolicy
                 if (run.Count < RunLength)
                     continue;
                 var isSmall = run.Sum(each => each.PlainBytes) <= maxRewriteBytes;
-                if (isSmall || incremental.Level == 0)
+                if (incremental.Level == 0 || (isSmall && run.Sum(each => each.Points.Length) <= MaxPoints))
                     return new(run, isSmall && (canDecrypt is null || run.All(canDecrypt)))
                     {
                         Merged = incrementals.Find(other => IsMergeOf(other, run)),
@@ -94,10 +98,6 @@ static class MergePolicy
         && merged.To == run[^1].To
         && merged.AppliedIndex == run[^1].AppliedIndex;
 
-    public static ImmutableArray<RecoveryPoint> Points(IReadOnlyList<Manifest> run)
-    {
-        var points = run.SelectMany(incremental => incremental.Points).ToList();
-        var stride = (points.Count + MaxPoints - 1) / MaxPoints;
-        return [.. points.Where((_, i) => (points.Count - 1 - i) % stride == 0)];
-    }
+    public static ImmutableArray<RecoveryPoint> Points(IReadOnlyList<Manifest> run) =>
+        [.. run.SelectMany(incremental => BackupStates.Points(incremental))];
 }

@@ -13,21 +13,52 @@ namespace Store.Agent.Catalog;
 public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
 {
     /// <summary>
+    /// The state in the last backup that provides the leases, users, roles and tenants. By default, it is the first one
+    /// that has the revision.
+    /// </summary>
+    public RecoveryPoint State
+    {
+        get =>
+            field != default
+                ? field
+                : BackupStates
+                    .Of(Chain[^1])
+                    .FirstOrDefault(state => state.Revision >= Until, BackupStates.Last(Chain[^1]));
+        init;
+    }
+
+    /// <summary>
     /// The recovery point of the restored revision. For a revision between two points, this is the earlier one, and for
     /// a revision before the first point, a later one.
     /// </summary>
     public RecoveryPoint Point
     {
         get =>
-            field != default
-                ? field
-                : Chain
-                    .SelectMany(backup => backup.Points)
-                    .Where(point => point.Revision <= Until)
-                    .DefaultIfEmpty(Chain[^1].Points[^1])
-                    .MaxBy(point => point.Time);
+            field != default ? field
+            : State.Revision == Until ? State
+            : Chain
+                .SelectMany(backup => backup.Points)
+                .Where(point => point.Revision <= Until)
+                .DefaultIfEmpty(State)
+                .MaxBy(point => point.Time);
         private init;
     }
+
+    /// <summary>Whether <see cref="State"/> is from the same point in time as the keys.</summary>
+    public bool IsExact => State.Revision == Until && Point.Position == State.Position;
+
+    /// <summary>The value of --backup-set that selects the plan's backups.</summary>
+    public string BackupSet
+    {
+        get => field ?? Chain[0].Incarnation;
+        init;
+    }
+
+    /// <summary>Whether the revision alone would select another state.</summary>
+    public bool NeedsAsOf { get; private init; }
+
+    /// <summary>The flags that select this recovery point again within its backup set.</summary>
+    public string PointFlags => $"--at {Until}" + (NeedsAsOf ? $" --as-of {FormatTime(State.Time)}" : "");
 
     /// <summary>The best known estimate of the time at which the restored revision was the latest revision.</summary>
     public DateTimeOffset RecoveryTime => Point.Time;
@@ -39,28 +70,22 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
     public static RecoveryPlan? Find(IReadOnlyCollection<Manifest> backups, RecoveryTarget target, out string reason)
     {
         reason = "";
-        switch (target)
+        var plan = target switch
         {
-            case RecoveryTarget.Latest:
-                if (Newest(backups) is { } newest)
-                    return newest;
-                reason = "no full backup exists";
-                return null;
-            case RecoveryTarget.Time(var at):
-                return AtTime(backups, at, out reason);
-            case RecoveryTarget.Revision(var revision):
-                if (AtRevision(backups, revision) is { } plan)
-                    return plan;
-                reason = $"no backup contains revision {revision}{DescribeAvailable(backups)}";
-                return null;
-            default:
-                throw new System.Diagnostics.UnreachableException();
-        }
+            RecoveryTarget.Latest => Newest(backups),
+            RecoveryTarget.Time(var at) => AtTime(backups, at, out reason),
+            RecoveryTarget.Revision wanted => AtRevision(backups, wanted.At, wanted.AsOf),
+        };
+        if (plan is null && target is not RecoveryTarget.Time)
+            reason = target is RecoveryTarget.Revision(var revision)
+                ? DescribeMissing(backups, revision)
+                : "no full backup exists";
+        return plan?.Among(backups);
     }
 
     /// <summary>Returns the plan for the latest recovery point, or <c>null</c> if nothing can be restored.</summary>
     public static RecoveryPlan? Newest(IReadOnlyCollection<Manifest> backups) =>
-        Histories(backups).Select(NewestInHistory).FirstOrDefault(plan => plan is not null);
+        Histories(backups).Select(history => history.Newest()).FirstOrDefault(plan => plan is not null);
 
     /// <summary>
     /// Returns a plan that contains every revision from <paramref name="since"/> through <paramref name="until"/>, or
@@ -68,45 +93,37 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
     /// revisions before a full backup may exist only in that full backup.
     /// </summary>
     public static RecoveryPlan? Covering(IReadOnlyCollection<Manifest> backups, long since, long until) =>
-        Histories(backups)
-            .SelectMany(history =>
-                history
-                    .Where(full => full.IsFull && full.Compacted <= since)
-                    .OrderByDescending(full => (full.To, full.AppliedIndex))
-                    .Select(full =>
-                        Extend(full, history, until) ?? Extend(full, history, until, allowFullBackups: true)
-                    )
-            )
-            .FirstOrDefault(chain => chain is not null)
-            is { } found
-            ? new(found, until)
-            : null;
+        Histories(backups).Select(history => history.Covering(since, until)).FirstOrDefault(plan => plan is not null);
 
     /// <summary>
-    /// Returns the plan for the latest earlier revision that does not depend on a damaged backup when it is restored by
-    /// revision number.
+    /// Returns the plan for the latest state that is not later than this plan's, and does not depend on a damaged backup.
     /// </summary>
-    /// <remarks>
-    /// For example, assume a full backup at revision 100 and incremental backups for revisions 100-120 and 120-140. If
-    /// the last backup is damaged, the result is revision 120. Restoring a revision requires all incremental backups
-    /// that end at that revision. If the damaged backup contains only lease changes (120-120), the result is therefore
-    /// revision 119.
-    /// </remarks>
     /// <param name="backups">All backups of the cluster, including the damaged backups.</param>
     public RecoveryPlan? FindFallback(IReadOnlyCollection<Manifest> damaged, IReadOnlyCollection<Manifest> backups) =>
         backups
-            .SelectMany(backup => new[] { backup.To, backup.To - 1 })
-            .Where(revision => revision > 0 && revision <= Until)
+            .SelectMany(backup =>
+                new RecoveryTarget.Revision[]
+                {
+                    new(backup.To) { AsOf = backup.Time },
+                    new(backup.To - 1),
+                }
+            )
+            .Where(target => target.At > 0 && target.At <= Until)
             .Distinct()
-            .OrderDescending()
-            .Select(revision => AtRevision(backups, revision))
-            .FirstOrDefault(other => other is not null && !other.Chain.Any(damaged.Contains));
+            .OrderByDescending(target => (target.At, target.AsOf))
+            .Select(target => AtRevision(backups, target.At, target.AsOf))
+            .FirstOrDefault(other =>
+                other is not null
+                && !other.Chain.Any(damaged.Contains)
+                && (other.Until < Until || other.State.Position <= State.Position)
+            )
+            ?.Among(backups);
 
-    static RecoveryPlan? NewestInHistory(IReadOnlyCollection<Manifest> history) =>
-        history
-            .OrderByDescending(backup => (backup.To, backup.AppliedIndex))
-            .Select(end => AtRevisionInHistory(history, end.To))
-            .FirstOrDefault(plan => plan is not null);
+    RecoveryPlan Among(IReadOnlyCollection<Manifest> backups) =>
+        this with
+        {
+            NeedsAsOf = AtRevision(backups, Until, asOf: null)?.State.Position != State.Position,
+        };
 
     static RecoveryPlan? AtTime(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, out string reason)
     {
@@ -114,7 +131,9 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
             .GroupBy(backup => backup.History)
             .Where(history => history.Any(backup => backup.IsFull))
             .ToDictionary(history => history.Key, history => history.ToList());
-        var points = BackupTimeline.Points(histories.Values.SelectMany(history => history));
+        var points = BackupTimeline.Points(histories.Values.SelectMany(history => history), backup =>
+            BackupStates.Points(backup)
+        );
         // The clock of the restoring host may also be wrong, so it is used only to rule out future times.
         var now = TimeProvider.System.GetUtcNow();
         var found = BackupTimeline
@@ -139,7 +158,8 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
             .Take((int)found[0].Last)
             .Reverse()
             .Select(each =>
-                AtRevisionInHistory(histories[each.Backup.History], each.Point.Revision) is { } chain
+                new BackupChains(histories[each.Backup.History]).AtRevision(each.Point.Revision, each.Point.Time)
+                    is { } chain
                     ? chain with
                     {
                         Point = each.Point,
@@ -161,8 +181,9 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
     static string? DescribeGap(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, DateTimeOffset found)
     {
         var windows = RecoveryWindow.FindAll(backups);
+        var isInHole = RecoveryHole.FindAll(windows).Any(hole => found <= hole.From && hole.From < at);
         return
-            (at - found).Duration() >= RecoveryWindow.MinGap
+            (isInHole || (at - found).Duration() >= RecoveryWindow.MinGap)
             && !windows.Any(part => part.From <= at && at <= part.Until)
             && windows.LastOrDefault(part => part.Until < at) is { } before
             && windows.FirstOrDefault(part => part.From > at) is { } after
@@ -171,79 +192,34 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
             : null;
     }
 
-    static RecoveryPlan? AtRevision(IReadOnlyCollection<Manifest> backups, long revision) =>
-        Histories(backups)
-            .Select(history => AtRevisionInHistory(history, revision))
-            .FirstOrDefault(plan => plan is not null);
+    /// <summary>
+    /// Uses the latest history that has the revision. If that history began at the revision and continues an earlier
+    /// one, the earlier one has the revision's first state.
+    /// </summary>
+    static RecoveryPlan? AtRevision(IReadOnlyCollection<Manifest> backups, long revision, DateTimeOffset? asOf)
+    {
+        RecoveryPlan? found = null;
+        foreach (var history in Histories(backups))
+        {
+            found = history.AtRevision(revision, asOf) ?? found;
+            if (found is not null && (!(found.Chain[0].Previous >= revision) || found.State.Time <= asOf))
+                break;
+        }
+        return found;
+    }
 
     /// <summary>Groups backups by history, starting with the most recently extended history.</summary>
-    static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IReadOnlyCollection<Manifest> backups) =>
+    static IEnumerable<BackupChains> Histories(IReadOnlyCollection<Manifest> backups) =>
         backups
             .GroupBy(backup => backup.History)
             .OrderByDescending(history => history.Max(backup => (backup.Sequence, backup.Time)))
-            .Select(history => history.ToList());
+            .Select(history => new BackupChains([.. history]));
 
-    /// <summary>
-    /// Builds a plan for a revision within one history. The plan starts from the latest usable full backup before the
-    /// revision. If no such backup exists, the plan uses a later full backup, because a full backup contains all
-    /// revisions that had not been compacted when it was taken.
-    /// </summary>
-    static RecoveryPlan? AtRevisionInHistory(IReadOnlyCollection<Manifest> backups, long revision)
-    {
-        var fullBackups = backups
-            .Where(backup => backup.IsFull)
-            .OrderByDescending(backup => (backup.To, backup.AppliedIndex))
-            .ToList();
-        foreach (var full in fullBackups.Where(full => full.To <= revision))
-            if (Extend(full, backups, revision) is { } chain)
-                return new(chain, revision);
-        return
-            fullBackups
-                .Where(full => full.To > revision && full.Compacted <= revision && revision > 0)
-                .MinBy(full => full.To)
-                is { } later
-            ? new([later], revision)
-            : null;
-    }
-
-    /// <summary>
-    /// Builds a chain of backups from a full backup to the target revision, or returns <c>null</c> if the chain has a
-    /// gap. Each step adds the incremental backup that covers the most revisions, until the chain contains the target
-    /// revision. A backup that contains only changes without a revision, such as lease changes, is added only if it
-    /// ends exactly at the target revision.
-    /// </summary>
-    /// <param name="allowFullBackups">
-    /// Whether a later full backup may also extend the chain. Such a backup provides the revisions since its compaction
-    /// revision.
-    /// </param>
-    static List<Manifest>? Extend(
-        Manifest full,
-        IReadOnlyCollection<Manifest> backups,
-        long revision,
-        bool allowFullBackups = false
-    )
-    {
-        List<Manifest> chain = [full];
-        while (true)
-        {
-            var to = chain[^1].To;
-            var index = chain[^1].AppliedIndex;
-            var next = backups
-                .Where(incremental =>
-                    incremental.IsFull ? allowFullBackups && incremental.Compacted <= to : incremental.From <= to
-                )
-                .Where(incremental => (incremental.To, incremental.AppliedIndex).CompareTo((to, index)) > 0)
-                .Where(incremental => to < revision || (to == revision && incremental.To == to))
-                .MaxBy(incremental =>
-                    incremental.To < revision ? (0, incremental.To, incremental.AppliedIndex)
-                    : incremental.To == revision ? (2, incremental.To, incremental.AppliedIndex)
-                    : (1, -incremental.To, incremental.AppliedIndex)
-                );
-            if (next is null)
-                return to >= revision ? chain : null;
-            chain.Add(next);
-        }
-    }
+    static string DescribeMissing(IReadOnlyCollection<Manifest> backups, long revision) =>
+        AtRevision(backups, revision, DateTimeOffset.MaxValue) is { } later
+            ? $"the backup of revision {revision} has expired or is damaged; to restore its keys with the leases, users"
+                + $" and roles of a later backup, add --as-of {FormatTime(later.State.Time)}"
+            : $"no backup contains revision {revision}{DescribeAvailable(backups)}";
 
     static string DescribeAvailable(IReadOnlyCollection<Manifest> backups) =>
         Newest(backups) is not { } newest

@@ -13,10 +13,19 @@ namespace Store.Agent.Catalog;
 public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
 {
     /// <summary>
-    /// The minimum duration of a gap between recovery windows. Shorter gaps are ignored, so that a time specified in
-    /// whole minutes still matches a backup whose timestamp includes seconds.
+    /// How long after an isolated full backup a time still selects it, so that a time in whole minutes matches a backup
+    /// whose timestamp includes seconds. A shorter pause in which no revision is missing does not end a window.
     /// </summary>
     public static readonly TimeSpan MinGap = TimeSpan.FromMinutes(5);
+
+    public long FirstRevision { get; init; }
+
+    public long LastRevision { get; init; }
+
+    internal bool HasIncrementals { get; init; }
+
+    /// <summary>Whether the window begins with the first backup of a history.</summary>
+    internal bool StartsHistory { get; init; }
 
     /// <summary>
     /// Returns the recovery windows, oldest first. Retention removes incremental backups up to a certain time, which
@@ -31,14 +40,18 @@ public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
             var part in backups
                 .GroupBy(backup => backup.History)
                 .SelectMany(SegmentsOf)
-                .OrderBy(part => part.Window.From)
+                .OrderBy(part => (part.Window.From, part.First.Sequence))
         )
         {
             if (parts is [.., var last] && part.Follows(last))
                 parts[^1] = part with
                 {
-                    Window = last.Window with { Until = Max(last.Window.Until, part.Window.Until) },
-                    HasIncrementals = last.HasIncrementals || part.HasIncrementals,
+                    Window = last.Window with
+                    {
+                        Until = Max(last.Window.Until, part.Window.Until),
+                        LastRevision = (part.Window.Until >= last.Window.Until ? part : last).Window.LastRevision,
+                        HasIncrementals = last.Window.HasIncrementals || part.Window.HasIncrementals,
+                    },
                 };
             else
                 parts.Add(part);
@@ -47,33 +60,43 @@ public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
     }
 
     /// <summary>A contiguous range of recovery points within one history.</summary>
-    /// <param name="Compacted">
-    /// The compaction revision of the segment's first backup. Earlier revisions are not available in that backup.
-    /// </param>
-    /// <param name="LastRevision">The last revision in the segment.</param>
-    sealed record Segment(
-        RecoveryWindow Window,
-        string History,
-        bool HasIncrementals,
-        long Compacted,
-        long LastRevision
-    )
+    /// <param name="First">The full backup with which the segment begins.</param>
+    sealed record Segment(RecoveryWindow Window, Manifest First)
     {
+        public static Segment Of(Manifest full) =>
+            new(
+                new(CeilingToSecond(full.Time), CeilingToSecond(full.Time))
+                {
+                    FirstRevision = full.To,
+                    LastRevision = full.To,
+                    StartsHistory = full.Id == full.History,
+                },
+                full
+            );
+
         /// <summary>
-        /// Returns whether this segment continues the previous segment without a gap. A new history starts when a
-        /// cluster is restored. A new history also starts if history was trimmed past the latest backup while no
-        /// agent was running. Only in that second case are writes missing between the segments.
+        /// Returns whether this segment continues the previous segment without a gap. Writes are missing between them
+        /// if the backups before this segment are lost, or if history was trimmed while no agent was running.
         /// </summary>
-        public bool Follows(Segment last) =>
-            Window.From - last.Window.Until < MinGap
-            || (last.HasIncrementals && last.History != History && Compacted <= last.LastRevision);
+        public bool Follows(Segment last)
+        {
+            var reached = last.Window.LastRevision;
+            if (First.Previous > reached)
+                return false;
+            return Window.From - last.Window.Until < MinGap
+                ? First.Compacted <= reached || First.To == reached + 1
+                : First.Compacted <= reached && last.Window.HasIncrementals && last.First.History != First.History;
+        }
 
         public Segment ExtendTo(Manifest backup) =>
             this with
             {
-                Window = Window with { Until = Max(Window.Until, CeilingToSecond(backup.Time)) },
-                HasIncrementals = HasIncrementals || !backup.IsFull,
-                LastRevision = Math.Max(LastRevision, backup.To),
+                Window = Window with
+                {
+                    Until = Max(Window.Until, CeilingToSecond(backup.Time)),
+                    HasIncrementals = Window.HasIncrementals || !backup.IsFull,
+                    LastRevision = Math.Max(Window.LastRevision, backup.To),
+                },
             };
     }
 
@@ -88,19 +111,13 @@ public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
         foreach (var full in all.Where(backup => backup.IsFull).OrderBy(full => (full.To, full.Time)))
         {
             // The revisions after the last incremental backup may exist only in a full backup.
-            if (part is not null && full.To > reached && !(part.HasIncrementals && full.Compacted <= reached))
+            var follows = full.Previous is { } previous ? previous <= reached : part?.Window.HasIncrementals == true;
+            if (part is not null && full.To > reached && !(follows && full.Compacted <= reached))
             {
                 yield return part;
                 part = null;
             }
-            part = part?.ExtendTo(full)
-                ?? new(
-                    new(CeilingToSecond(full.Time), CeilingToSecond(full.Time)),
-                    full.History,
-                    HasIncrementals: false,
-                    full.Compacted,
-                    full.To
-                );
+            part = part?.ExtendTo(full) ?? Segment.Of(full);
             reached = Math.Max(reached, full.To);
             while (incrementals.TryPeek(out var incremental) && incremental.From <= reached)
             {

@@ -68,7 +68,7 @@ public static class Retention
             .ToHashSet();
         var first = continuous.MinBy(full => full.Time)!;
         var kept = continuous
-            .Concat(ChainLinkBackups(backups).Where(full => full.Time > first.Time))
+            .Concat(ChainLinkBackups(backups).Concat(SoleCopies(backups)).Where(full => full.Time > first.Time))
             .Concat(DailyAndWeekly(fullBackups, policy))
             .ToHashSet();
         return [.. backups.Where(backup => backup.IsFull ? !kept.Contains(backup) : IsBefore(backup, first))];
@@ -147,6 +147,28 @@ public static class Retention
                     .GroupBy(full => full.To)
                     .Select(same => same.MinBy(full => full.Time)!);
             });
+
+    /// <summary>
+    /// Returns the full backups whose state no incremental backup has or closely follows, as when users change while
+    /// no key does. Without them, the times until the next backup would restore an earlier state.
+    /// </summary>
+    static IEnumerable<Manifest> SoleCopies(IReadOnlyCollection<Manifest> backups) =>
+        backups
+            .Where(full =>
+                full is { IsFull: true, Previous: not null }
+                && !backups.Any(other =>
+                    !other.IsFull
+                    && other.History == full.History
+                    && other.From <= full.To
+                    && other.To >= full.To
+                    && ((other.From < full.To && other.Position >= full.Position) || HasState(other, full.Position))
+                )
+            )
+            .GroupBy(full => (full.History, full.Position))
+            .Select(same => same.MinBy(full => full.Time)!);
+
+    static bool HasState(Manifest backup, Position position) =>
+        BackupStates.Of(backup).Any(state => state.Position == position);
 
     /// <summary>Returns the latest full backup of each history in each of the most recent periods.</summary>
     /// <param name="fullBackups">The full backups, newest first.</param>

@@ -9,6 +9,7 @@ namespace Store.Agent.Format;
 /// <code>
 ///   cdf818194e3a8c32-5b0e7c1d92a4f863/
 ///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json
+///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json.damaged-00000
 ///     parts/20261127T203400Z-1f2e3d4c/00000
 ///     verification.json
 /// </code>
@@ -21,6 +22,7 @@ static partial class BackupName
     const string Manifests = "/backups/",
         Parts = "/parts/",
         Extension = ".json",
+        Damage = ".damaged-",
         VerificationFile = "/verification.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
@@ -55,6 +57,16 @@ static partial class BackupName
         + $"{(manifest.IsFull ? "full" : "incremental")}-{manifest.Id}{Extension}";
 
     public static string ForPart(string directory, string id, int number) => $"{directory}{Parts}{id}/{number:D5}";
+
+    /// <summary>Returns the name of the marker for a damaged part.</summary>
+    public static string ForDamage(Manifest manifest, int part) => $"{ForManifest(manifest)}{Damage}{part:D5}";
+
+    /// <summary>Parses the name of a marker, or returns <c>null</c> for other objects.</summary>
+    public static (string Manifest, int Part)? ParseDamage(string name) =>
+        name.Split(Damage) is [var manifest, var number]
+        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var part)
+            ? (manifest, part)
+            : null;
 
     /// <summary>Returns the name of the object that stores a cluster's last restore verification result.</summary>
     public static string VerificationOf(string directory) => directory + VerificationFile;
@@ -97,10 +109,11 @@ static partial class BackupName
     }
 
     /// <summary>
-    /// Returns the ID of the backup that a manifest or part belongs to, or <c>null</c> for other objects.
+    /// Returns the ID of the backup that a manifest, part or marker belongs to, or <c>null</c> for other objects.
     /// </summary>
     public static string? IdOf(string name)
     {
+        name = ParseDamage(name)?.Manifest ?? name;
         if (IsManifest(name))
             return string.Join('-', Path.GetFileNameWithoutExtension(name).Split('-').TakeLast(2));
         var at = name.IndexOf(Parts, StringComparison.Ordinal);

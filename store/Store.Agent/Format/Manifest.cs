@@ -29,6 +29,11 @@ public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
     /// <summary>The replication lag at that time, or <c>null</c> if the cluster was not a standby.</summary>
     public long? LagMs { get; init; }
 
+    /// <summary>The applied index, if the point is one of the <see cref="BackupStates"/> of a merged backup.</summary>
+    public ulong? AppliedIndex { get; init; }
+
+    internal Position Position => new(Revision, AppliedIndex ?? 0);
+
     /// <summary>The time before which the revision has all writes. For a standby, they are its source's.</summary>
     public DateTimeOffset CompleteTime => Time.AddMilliseconds(-LagMs ?? 0);
 }
@@ -49,7 +54,20 @@ public sealed record Part(int PlainBytes, int StoredBytes, string Sha256);
 /// The ID of the <see cref="WrappedKey"/> that encrypts the parts, or <c>null</c> if the parts are unencrypted or use
 /// the key derived from the key file.
 /// </param>
-public sealed record BackupContent(string Id, long To, int FirstPart, int PartCount, string? DataKey = null);
+public sealed record BackupContent(string Id, long To, int FirstPart, int PartCount, string? DataKey = null)
+{
+    /// <summary>The applied index at which the snapshot was taken. See <see cref="BackupStates"/>.</summary>
+    public ulong? AppliedIndex { get; init; }
+
+    internal Position Position => new(To, AppliedIndex ?? 0);
+}
+
+/// <summary>Records that another history in the same directory has writes that a backup's own history lacks.</summary>
+/// <param name="Shared">The end of the other history's last backup that both have in common.</param>
+/// <param name="IsClone">
+/// Whether both histories may be in use. Otherwise, the cluster has discarded those writes.
+/// </param>
+public sealed record Fork(string History, Position Shared, bool IsClone);
 
 /// <summary>A data key that is encrypted with an RSA public key.</summary>
 /// <param name="Recipient">The <see cref="RsaKey.Id"/> of the private key that decrypts the data key.</param>
@@ -97,6 +115,18 @@ public sealed record Manifest
     /// </summary>
     public long Sequence { get; init; }
 
+    /// <summary>The other histories from which this one differs, or <c>null</c> if there are none.</summary>
+    public ImmutableArray<Fork>? Forks { get; init; }
+
+    /// <summary>
+    /// The ID of the cluster's last recovery with --force-new-cluster, which is 0 if it has had none. The value is
+    /// <c>null</c> if the member or the agent did not report it.
+    /// </summary>
+    public string? Recovery { get; init; }
+
+    /// <summary>For a full backup, the revision up to which earlier backups existed, if that is known.</summary>
+    public long? Previous { get; init; }
+
     /// <summary>The exclusive lower bound of the backup's revision range, or 0 for a full backup.</summary>
     public required long From { get; init; }
 
@@ -131,6 +161,7 @@ public sealed record Manifest
     /// The recovery points in revision order. The last point is the backup's own revision. Only merged backups, and
     /// backups that follow their predecessor by more than a few seconds, have more than one recovery point.
     /// </summary>
+    [JsonConverter(typeof(CompactPointsConverter))]
     public required ImmutableArray<RecoveryPoint> Points { get; init; }
 
     /// <summary>The number of times that the backup's data has been merged, or 0 for an original backup.</summary>
@@ -164,6 +195,8 @@ public sealed record Manifest
         Parts.Skip(content.FirstPart).Take(content.PartCount).Sum(part => (long)part.PlainBytes);
 
     public DateTimeOffset Time => Points[^1].Time;
+
+    internal Position Position => new(To, AppliedIndex);
 
     /// <summary>The directory that contains the cluster's objects.</summary>
     public string DirectoryPath => BackupName.DirectoryOf(ClusterId, Incarnation);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Store.Protocol;
@@ -90,6 +91,33 @@ static class ManifestSerializer
 
 /// <summary>The part of a manifest that is the same at every level.</summary>
 sealed record ManifestLevel(uint FeatureLevel);
+
+/// <summary>Writes the recovery points without indentation, because they make up most of a location's manifests.</summary>
+sealed class CompactPointsConverter : JsonConverter<ImmutableArray<RecoveryPoint>>
+{
+    public override ImmutableArray<RecoveryPoint> Read(
+        ref Utf8JsonReader reader,
+        Type typeToConvert,
+        JsonSerializerOptions options
+    ) => JsonSerializer.Deserialize(ref reader, PointsJson.Default.ImmutableArrayRecoveryPoint);
+
+    public override void Write(
+        Utf8JsonWriter writer,
+        ImmutableArray<RecoveryPoint> value,
+        JsonSerializerOptions options
+    ) =>
+        writer.WriteRawValue(
+            JsonSerializer.SerializeToUtf8Bytes(value, PointsJson.Default.ImmutableArrayRecoveryPoint)
+        );
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    IgnoreReadOnlyProperties = true,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(ImmutableArray<RecoveryPoint>))]
+sealed partial class PointsJson : JsonSerializerContext;
 
 [JsonSourceGenerationOptions(
     WriteIndented = true,

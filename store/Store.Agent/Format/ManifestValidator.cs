@@ -35,6 +35,7 @@ static partial class ManifestValidator
         && manifest
             is { From: >= 0, To: >= 0 and < long.MaxValue, Sequence: >= 0 and < long.MaxValue, Parts.IsDefault: false }
         && manifest.Points.All(IsValidPoint)
+        && (manifest.Forks is not { } forks || (!forks.IsDefault && forks.All(fork => fork?.History is not null)))
         && manifest.Parts.All(IsValidPart)
         // The total size must match the sum of the part sizes. This bounds the total, so that adding up backup sizes
         // cannot overflow.

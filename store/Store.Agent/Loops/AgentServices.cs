@@ -33,14 +33,15 @@ sealed class AgentServices : IDisposable
         PlaintextRetention = new(target);
         Member = new(options.Member);
         Catalog = new(target, key);
-        Reader = new(target, key);
+        Reader = new(target, key) { DamageCatalog = Catalog };
+        Lineages = new(Member);
         Scratch = new(options.ScratchDirectory, options.MaxScratchBytes);
         var writer = new BackupWriter(target, Catalog, key, Scratch);
         Creator = new(Member, writer, Scratch, options.FullRateLimit, options.ClusterName, time);
         Merger = new(Catalog, Reader, writer, Scratch, version);
         // Verification uses a separate catalog, so that it sees the same backups as a real restore would.
-        RestoreVerifier = new(new(target, key), Reader, Scratch, time);
-        VerificationStore = new(target, key);
+        RestoreVerifier = new(new(target, key), Reader, Scratch, time) { LineageIn = Lineages.In };
+        VerificationStore = new(target, key) { IsForeign = Lineages.IsForeign };
     }
 
     public string Location => target.Location;
@@ -52,6 +53,8 @@ sealed class AgentServices : IDisposable
     public PlaintextRetention PlaintextRetention { get; }
 
     public LocalMember Member { get; }
+
+    public LineageTracker Lineages { get; }
 
     public BackupCatalog Catalog { get; }
 

@@ -21,7 +21,8 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
 
     public async Task RunAsync(string directory, CancellationToken stopping)
     {
-        var content = await services.Catalog.ReadAsync(directory, stopping);
+        var scope = await ReadScopeAsync(directory, stopping);
+        var content = scope.Content;
         var (policy, fullInterval) = (options.Retention, options.Schedule.FullInterval);
         var plaintext = await services.PlaintextRetention.FindExpiredAsync(
             directory,
@@ -30,16 +31,13 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
             fullInterval,
             stopping
         );
-        foreach (var expired in plaintext.Concat(Expired(content, policy, fullInterval)))
+        foreach (var expired in plaintext.Concat(Expired(content, policy, fullInterval).Where(scope.MayRemove)))
         {
             await services.Catalog.RemoveAsync(expired, stopping);
             AgentLog.Removed(logger, expired.Id, expired.To);
         }
         if (
-            MergePolicy.Next(
-                (await services.Catalog.ReadAsync(directory, stopping)).Backups,
-                services.Reader.CanDecrypt
-            ) is
+            MergePolicy.Next((await ReadScopeAsync(directory, stopping)).Mergeable, services.Reader.CanDecrypt) is
             { } run
         )
         {
@@ -62,9 +60,13 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
             AgentLog.CollectedGarbage(logger, collected);
     }
 
+    async Task<CleanupScope> ReadScopeAsync(string directory, CancellationToken stopping) =>
+        new(await services.Catalog.ReadAsync(directory, stopping), services.Lineages.In(directory), time.GetUtcNow());
+
     /// <summary>
     /// Returns the expired backups. No backup expires while any backup is temporarily unreadable. Once the unreadable
-    /// backup becomes available again, restores will need the incremental backups that follow it.
+    /// backup becomes available again, restores will need the incremental backups that follow it. A damaged backup
+    /// expires when it would if it were intact, but never takes the place of an intact one.
     /// </summary>
     internal static IReadOnlyList<Manifest> Expired(
         CatalogContent content,
@@ -73,5 +75,11 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
     ) =>
         content.Unusable.Any(one => one.IsTemporarilyUnreadable)
             ? []
-            : Retention.Expired(content.Backups, retention, fullInterval);
+            :
+            [
+                .. Retention.Expired(content.Backups, retention, fullInterval),
+                .. content.Damaged is []
+                    ? []
+                    : Retention.Expired([.. content.All], retention, fullInterval).Intersect(content.Damaged),
+            ];
 }

@@ -23,7 +23,6 @@ sealed class BackupLoop(
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(5);
-    static readonly TimeSpan ActiveListInterval = TimeSpan.FromSeconds(30);
     static readonly TimeSpan RankingInterval = TimeSpan.FromSeconds(3);
     static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
     static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
@@ -50,7 +49,6 @@ sealed class BackupLoop(
     volatile Manifest? fullInProgress;
     TimeSpan nextFull;
     int fullFailures;
-    long nextSequence;
 
     /// <summary>
     /// The earliest time for the next incremental backup. The schedule compares timestamps from the member's clock with
@@ -64,6 +62,10 @@ sealed class BackupLoop(
     TimeSpan nextRanking;
     string? loggedRole;
     IReadOnlyList<string> loggedUnusable = [];
+    IReadOnlyList<string> loggedClones = [];
+
+    /// <summary>Whether the previous listing showed damage.</summary>
+    bool wasDamaged;
     readonly BackupCleanup cleanup = new(options, services, time, logger);
     Task? cleanupTask;
     TimeSpan nextCleanup;
@@ -128,10 +130,13 @@ sealed class BackupLoop(
         await CompleteFullAsync();
         var previous = cachedCatalog;
         var content = await ListAsync(member, stopping);
-        state.Observe(member, content, now);
-        var next = Decide(content, member, now);
-        var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
-        nextSequence = NextBackup.NextSequence(content.Backups);
+        var draft = fullInProgress;
+        var notCompared = await CompareAsync(member, content, draft, stopping);
+        var lineage = services.Lineages.In(member.DirectoryPath);
+        state.Observe(member, content, lineage, now);
+        LogClones();
+        var next = Decide(content, lineage, draft, member, now);
+        var newest = lineage.End;
         due =
             next is NextBackup.Nothing ? null
             : due is { } since && since.Newest == newest?.Id ? since
@@ -139,6 +144,8 @@ sealed class BackupLoop(
         await RankAsync(member, stopping);
         if (!AgentRanking.ShouldTakeBackup(rank, Uptime - due?.Since, next))
             return false;
+        if (notCompared is not null)
+            return next is NextBackup.Nothing ? false : throw notCompared;
         // A backup is never based on a cached listing. Another agent may have taken it already, or may have started a
         // new history. A backup that extends the previous history would look like the writes of a reverted disk.
         if (next is not NextBackup.Nothing && ReferenceEquals(content, previous))
@@ -146,7 +153,15 @@ sealed class BackupLoop(
             cachedCatalog = null;
             return await RunOnceAsync(stopping);
         }
-        var took = await TakeBackupAsync(next, newest, stopping);
+        // A listing that overlaps with a merge can lack both the merged backup and its sources, which looks like damage.
+        var isConfirmed = wasDamaged;
+        wasDamaged = next is NextBackup.Full { StartsHistory: true };
+        if (wasDamaged && !isConfirmed)
+            return false;
+        if (next is NextBackup.Full fullDue)
+            full = TakeFullBackupAsync(fullDue, content, lineage, stopping);
+        var took =
+            next is NextBackup.Incremental(var after) && await TakeIncrementalAsync(after, content, lineage, stopping);
         await CleanUpAsync(member.DirectoryPath, stopping);
         return took;
     }
@@ -173,17 +188,61 @@ sealed class BackupLoop(
         }
     }
 
-    NextBackup Decide(CatalogContent content, MemberStatus member, DateTimeOffset now) =>
-        NextBackup.Decide(
-            content.Backups,
+    /// <summary>
+    /// Compares the listed backups with the member. The status is also needed while the member cannot respond to that,
+    /// so a failure only prevents writing.
+    /// </summary>
+    /// <returns>The failure, or <c>null</c> if the lineage is current.</returns>
+    async Task<BackupException?> CompareAsync(
+        MemberStatus member,
+        CatalogContent content,
+        Manifest? draft,
+        CancellationToken stopping
+    )
+    {
+        if (!member.HasLeader)
+            return new(BackupFailure.Member, "the member has no leader");
+        try
+        {
+            var own = draft?.DirectoryPath == member.DirectoryPath ? draft : null;
+            await services.Lineages.RefreshAsync(member, content, own, stopping);
+            return null;
+        }
+        catch (BackupException e)
+        {
+            return e;
+        }
+    }
+
+    NextBackup Decide(CatalogContent content, Lineage lineage, Manifest? draft, MemberStatus member, DateTimeOffset now)
+    {
+        var history = lineage.Current(content);
+        var hasFullFailed = Uptime < nextFull;
+        var isFullInProgress = full is not null || hasFullFailed;
+        if (lineage.History is null && content.All.Any(backup => backup.IsFull) && !isFullInProgress)
+            return new NextBackup.Full("the member's revision history does not continue from the last backup");
+        // If no full backup succeeds, incremental backups continue from the last intact one.
+        if (!hasFullFailed && ChainDamage.Find(history, member.Revision, state.Status.LastVerification) is { } damage)
+            return isFullInProgress ? new NextBackup.Nothing() : new NextBackup.Full(damage) { StartsHistory = true };
+        return NextBackup.Decide(
+            history.Backups,
             member,
             options.Schedule,
             now,
-            isFullInProgress: full is not null || Uptime < nextFull,
-            fullInProgress,
+            isFullInProgress,
+            draft?.History == lineage.History ? draft : null,
             state.FullBackupRequest,
-            services.KeyId
+            services.KeyId,
+            lineage.HasUnrecordedClone
         );
+    }
+
+    void LogClones()
+    {
+        var status = state.Status;
+        if (status is { BackupSet: { } own, Clones: [_, ..] } && !status.Clones.SequenceEqual(loggedClones))
+            AgentLog.CloneFound(logger, own, string.Join(", ", loggedClones = status.Clones));
+    }
 
     /// <summary>
     /// Returns the backups, from the cache if possible, because cloud providers charge for list requests.
@@ -195,7 +254,7 @@ sealed class BackupLoop(
         await services.Encryption.CheckAsync(member.DirectoryPath, stopping);
         cachedCatalog = await services.Catalog.ReadAsync(member.DirectoryPath, stopping);
         directory = member.DirectoryPath;
-        nextList = Uptime + (rank == 0 ? ActiveListInterval : ListInterval);
+        nextList = Uptime + ListInterval;
         var problems = cachedCatalog.UnusableSummary;
         if (!problems.SequenceEqual(loggedUnusable))
             foreach (var problem in problems)
@@ -228,19 +287,18 @@ sealed class BackupLoop(
         AgentLog.RoleChanged(logger, role);
     }
 
-    /// <summary>
-    /// Starts a full backup in the background or takes an incremental backup. Incremental backups continue while a full
-    /// backup is in progress.
-    /// </summary>
-    async Task<bool> TakeBackupAsync(NextBackup next, Manifest? newest, CancellationToken stopping)
+    async Task<bool> TakeIncrementalAsync(
+        Manifest after,
+        CatalogContent content,
+        Lineage lineage,
+        CancellationToken stopping
+    )
     {
-        if (next is NextBackup.Full(var reason))
-            full = TakeFullBackupAsync(reason, newest, stopping);
-        if (next is not NextBackup.Incremental(var after) || Uptime < nextIncremental)
+        if (Uptime < nextIncremental)
             return false;
         var started = Uptime;
         nextIncremental = started + options.Schedule.IncrementalInterval;
-        var backupTask = services.Creator.CreateIncrementalAsync(after, withHash: false, stopping);
+        var backupTask = services.Creator.CreateIncrementalAsync(after, lineage, withHash: false, stopping);
         // A slow backup might never finish if it only gets idle CPU time, so disable the idle scheduling policy.
         if (await Task.WhenAny(backupTask, Task.Delay(SlowIncrementalThreshold, time, stopping)) != backupTask)
             LowPriority.Apply(idle: false);
@@ -250,24 +308,42 @@ sealed class BackupLoop(
         LowPriority.Apply(idle: Uptime - started <= SlowIncrementalThreshold);
         cachedCatalog = null;
         if (incremental is not null)
+        {
+            services.Lineages.Record(incremental);
             state.RecordBackup(incremental, Uptime - started);
-        else if (full is null && Uptime >= nextFull)
+        }
+        else if (after.Position != lineage.End?.Position && full is null && Uptime >= nextFull)
+            // The member no longer has the revisions that would close the gap before the latest full backup.
             full = TakeFullBackupAsync(
-                "the member's revision history does not continue from the last backup",
-                newest,
+                new("the member has removed history") { StartsHistory = true },
+                content,
+                lineage,
                 stopping
             );
+        else
+            services.Lineages.Invalidate();
         return incremental is not null;
     }
 
-    async Task TakeFullBackupAsync(string reason, Manifest? newest, CancellationToken stopping)
+    /// <summary>Runs in the background, while incremental backups continue.</summary>
+    async Task TakeFullBackupAsync(
+        NextBackup.Full next,
+        CatalogContent content,
+        Lineage lineage,
+        CancellationToken stopping
+    )
     {
-        AgentLog.TakingFull(logger, reason);
+        AgentLog.TakingFull(logger, next.Reason);
         var started = Uptime;
         var full = await services.Creator.CreateFullAsync(
-            newest,
-            nextSequence,
-            draft => fullInProgress = draft,
+            lineage.End ?? RecoveryPlan.Newest(lineage.Past(content).Backups)?.Chain[^1],
+            next.StartsHistory ? lineage with { End = null } : lineage,
+            NextBackup.NextSequence(content.All),
+            draft =>
+            {
+                services.Lineages.Record(draft);
+                fullInProgress = draft;
+            },
             stopping
         );
         state.RecordBackup(full, Uptime - started);

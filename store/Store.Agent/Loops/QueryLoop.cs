@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Monitoring;
 using Store.Agent.Queries;
@@ -120,17 +121,21 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
     }
 
     async Task<BackupHistoryReader> OpenAsync(string directory, CancellationToken cancellationToken) =>
-        new(await services.Catalog.ReadAsync(directory, cancellationToken), services.Reader, services.Scratch);
+        Open(services.Lineages.In(directory).Past(await services.Catalog.ReadAsync(directory, cancellationToken)));
+
+    BackupHistoryReader Open(CatalogContent content) => new(content, services.Reader, services.Scratch);
 
     /// <summary>
-    /// A restore also changes the cluster ID, so the directory of the former backup set must be searched.
+    /// A restore also changes the cluster ID, so the directory of the former backup set must be searched. Of several
+    /// clones, only one may have the restored revision.
     /// </summary>
     async Task<BackupHistoryReader?> OpenFormerAsync(RestoreOrigin origin, CancellationToken cancellationToken)
     {
         var all = await services.Catalog.ReadAsync("", cancellationToken);
         var id = BackupName.FormatId(origin.Incarnation);
-        return all.Backups.FirstOrDefault(backup => backup.Incarnation == id) is { } found
-            ? await OpenAsync(found.DirectoryPath, cancellationToken)
-            : null;
+        var sets = BackupSet
+            .FindAll(all)
+            .Where(set => set.Incarnation == id && (!set.HasClone || Open(set.Content).CanRead(origin.SharedRevision)));
+        return sets.ToList() is [var former] ? Open(former.Content) : null;
     }
 }

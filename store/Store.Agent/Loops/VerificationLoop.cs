@@ -83,8 +83,14 @@ sealed class VerificationLoop(
 
     async Task VerifyAsync(CancellationToken stopping)
     {
-        var directory = (await services.Member.StatusAsync(stopping)).DirectoryPath;
-        var backups = (await services.Catalog.ReadAsync(directory, stopping)).Backups;
+        var member = await services.Member.StatusAsync(stopping);
+        var directory = member.DirectoryPath;
+        var lineage = services.Lineages.In(directory);
+        var content = lineage.Current(await services.Catalog.ReadAsync(directory, stopping));
+        var backups = content.Backups;
+        // Wait for the full backup that the backup loop takes in both cases.
+        if (!backups.Any(backup => backup.IsFull) || ChainDamage.Find(content, member.Revision, last) is not null)
+            return;
         var newest = RecoveryPlan.Newest(backups);
         if (newest is not null && !services.Reader.CanDecrypt(newest))
         {
@@ -93,8 +99,10 @@ sealed class VerificationLoop(
             return;
         }
         var reference = NextBackup.FindChainEnd(backups, inProgress: null) is { } end
-            ? await services.Creator.CreateIncrementalAsync(end, withHash: true, stopping)
+            ? await services.Creator.CreateIncrementalAsync(end, lineage, withHash: true, stopping)
             : null;
+        if (reference is not null)
+            services.Lineages.Record(reference);
         var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
         result = result with { FullBackup = NextBackup.NewestFull(backups)?.Id };
         last = result;

@@ -29,7 +29,7 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
             cancellationToken
         );
         var incarnation = cluster.Incarnation == 0 ? "" : BackupName.FormatId(cluster.Incarnation);
-        return status with { Incarnation = incarnation, Origin = cluster.Origin };
+        return status with { Incarnation = incarnation, Origin = cluster.Origin, Recoveries = cluster.Recoveries };
     }
 
     /// <summary>
@@ -62,21 +62,33 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
     /// The stream, or <c>null</c> if the revision in <paramref name="after"/> has been compacted or is later than the
     /// member's current revision.
     /// </returns>
-    public async Task<SnapshotStream?> CopyAsync(
+    public Task<SnapshotStream?> CopyAsync(
         long after,
         bool full,
         bool withHash,
         long rateLimit,
         CancellationToken cancellationToken
-    )
+    ) =>
+        CopyAsync(
+            new CopyRequest
+            {
+                AfterRevision = after,
+                Full = full,
+                WithHash = withHash,
+                BytesPerSecond = rateLimit,
+            },
+            cancellationToken
+        );
+
+    /// <summary>Returns a header with the checksum of a revision, or <c>null</c> if the member lacks that revision.</summary>
+    public async Task<CopyHeader?> ChecksumAsync(long revision, CancellationToken cancellationToken)
     {
-        var request = new CopyRequest
-        {
-            AfterRevision = after,
-            Full = full,
-            WithHash = withHash,
-            BytesPerSecond = rateLimit,
-        };
+        using var copy = await CopyAsync(new() { AfterRevision = revision, HeaderOnly = true }, cancellationToken);
+        return copy?.Header;
+    }
+
+    async Task<SnapshotStream?> CopyAsync(CopyRequest request, CancellationToken cancellationToken)
+    {
         try
         {
             return await Connection.InvokeAsync(

@@ -23,6 +23,13 @@ public readonly record struct MemberStatus(
     /// <summary>The restore with which the incarnation began, or <c>null</c>.</summary>
     public Protocol.Backup.RestoreOrigin? Origin { get; init; }
 
+    /// <summary>The cluster's recoveries with --force-new-cluster, or <c>null</c> if the member does not report them.</summary>
+    public Protocol.Backup.Recoveries? Recoveries { get; init; }
+
+    /// <inheritdoc cref="Manifest.Recovery"/>
+    public string? Recovery =>
+        Recoveries is null ? null : BackupName.FormatId(Recoveries.Items.LastOrDefault()?.Id ?? 0);
+
     /// <summary>
     /// Whether the cluster has been assigned an incarnation. Without an incarnation, its backups cannot be
     /// distinguished from those of other clusters with the same ID.

@@ -56,6 +56,12 @@ static partial class AgentLog
     [LoggerMessage(Level = LogLevel.Error, Message = "found an unusable backup")]
     public static partial void Unusable(ILogger logger, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "a clone of the cluster has backups at the same location; a restore requires --backup-set"
+    )]
+    public static partial void CloneFound(ILogger logger, string backupSet, string clones);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "failed to serve a query from the member")]
     public static partial void QueryFailed(ILogger logger, string reason);
 

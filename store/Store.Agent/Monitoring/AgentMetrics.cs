@@ -61,6 +61,14 @@ static class AgentMetrics
             "Unix time of the start of the recovery window. Any point in time since then can be restored.",
             () => ToUnixSeconds(state.Status.RecoverableFrom)
         );
+        Gauge(
+            "store_backup_window_holes",
+            "Number of periods before the recovery window that are damaged or were never backed up.",
+            () => IfListed(state.Status.Holes.Count)
+        );
+        Gauge("store_backup_clones", "Number of clones of the cluster that have backups in its directory.", () =>
+            IfListed(state.Status.Clones.Count)
+        );
         Gauge("store_backup_recoverable_revision", "Latest revision that can be restored.", () =>
             state.Status.RecoverableTo is null ? null : state.Status.RecoverableRevision
         );

@@ -48,8 +48,12 @@ sealed class AgentState
             };
     }
 
-    public void Observe(MemberStatus member, CatalogContent content, DateTimeOffset now)
+    /// <param name="listed">All backups in the member's directory, of which only those in its lineage count.</param>
+    public void Observe(MemberStatus member, CatalogContent listed, Lineage lineage, DateTimeOffset now)
     {
+        var content = lineage.Past(listed);
+        var clones = BackupSet.FindAll(listed).Where(set => set.HasClone).ToList();
+        var own = clones.Find(set => lineage.History is { } history && set.Matches(Histories.SetIdOf(history)));
         var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
         // If nothing was written since the last backup, that backup still represents the member's state.
@@ -69,9 +73,12 @@ sealed class AgentState
             {
                 ClusterId = member.ClusterId,
                 Directory = member.DirectoryPath,
+                BackupSet = clones is [] ? member.Incarnation : own?.Id,
+                Clones = [.. clones.Select(set => set.Id).Where(id => id != own?.Id).Order(StringComparer.Ordinal)],
                 // The start is rounded up to a second, so it can follow the end of a new window.
                 RecoverableFrom = windows is [.., var last] ? (to < last.From ? to : last.From) : null,
                 Older = [.. windows.SkipLast(1).TakeLast(MaxOlderWindows)],
+                Holes = [.. RecoveryHole.FindAll(windows).TakeLast(MaxOlderWindows)],
                 RecoverableTo = to,
                 Ambiguous = ambiguous,
                 RecoverableRevision = newest?.Until ?? 0,

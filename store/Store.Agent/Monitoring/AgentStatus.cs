@@ -31,6 +31,12 @@ public sealed record AgentStatus
     /// <summary>The directory of this cluster's backups at the location.</summary>
     public string Directory { get; init; } = "";
 
+    /// <summary>The value of --backup-set that selects the member's backups, once it is known.</summary>
+    public string? BackupSet { get; init; }
+
+    /// <summary>The backup sets of the cluster's clones in the same directory.</summary>
+    public IReadOnlyList<string> Clones { get; init; } = [];
+
     /// <summary>Whether this agent is the active agent that takes the backups.</summary>
     public bool Active { get; init; }
 
@@ -39,6 +45,9 @@ public sealed record AgentStatus
 
     /// <summary>Up to <see cref="AgentState.MaxOlderWindows"/> earlier recovery windows, oldest first.</summary>
     public IReadOnlyList<RecoveryWindow> Older { get; init; } = [];
+
+    /// <summary>The latest holes between the recovery windows, oldest first.</summary>
+    public IReadOnlyList<RecoveryHole> Holes { get; init; } = [];
 
     /// <summary>The latest recovery point. Every write acknowledged before this time can be restored.</summary>
     public DateTimeOffset? RecoverableTo { get; init; }

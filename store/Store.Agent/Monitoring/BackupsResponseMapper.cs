@@ -1,3 +1,4 @@
+using Store.Agent.Catalog;
 using Store.Agent.Verification;
 using Store.Protocol.History;
 
@@ -27,8 +28,20 @@ static class BackupsResponseMapper
             Location = status.Location,
             LastFailure = Map(status.LastFailure),
             Unusable = { status.Unusable },
+            Holes = { status.Holes.Select(Map) },
+            BackupSet = status.BackupSet ?? "",
+            Clones = { status.Clones },
         };
     }
+
+    static BackupHole Map(RecoveryHole hole) =>
+        new()
+        {
+            FromMs = Milliseconds(hole.From),
+            UntilMs = Milliseconds(hole.Until),
+            FirstRevision = hole.FirstRevision,
+            LastRevision = hole.LastRevision,
+        };
 
     static BackupInfo? Map(BackupSummary? backup) =>
         backup is null

@@ -15,6 +15,9 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
 {
     const int MaxBytes = 4 << 10;
 
+    /// <summary>Returns whether a backup ID belongs to a clone, which stores its results in the same object.</summary>
+    public Func<string?, bool> IsForeign { get; init; } = _ => false;
+
     /// <summary>Reads the last verification result. Returns <c>null</c> if it is missing or invalid.</summary>
     public async Task<VerificationResult?> ReadAsync(string directory, CancellationToken cancellationToken)
     {
@@ -31,6 +34,7 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
                 && JsonSerializer.Deserialize(text.Json, VerificationJson.Default.StoredVerification)
                     is { Result: { } result } stored
                 && stored.Directory == directory
+                && !IsForeign(result.FullBackup)
                 ? Sanitize(result)
                 : null;
         }

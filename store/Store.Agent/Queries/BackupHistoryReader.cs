@@ -113,15 +113,14 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
 
     /// <summary>
     /// Finds the recovery plan for a point in time. The same checks apply as for a restore, so that a query never
-    /// returns data that is older than requested.
+    /// returns data that is older than requested. Only keys are read, so any backup that has them will do.
     /// </summary>
     RecoveryPlan At(PointInTime pointInTime) =>
-        RecoveryPlanner.Find(
+        RecoveryPlanner.FindIn(
             content,
-            cluster: null,
             pointInTime.PointCase == PointInTime.PointOneofCase.TimeMs
                 ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(pointInTime.TimeMs))
-                : new RecoveryTarget.Revision(pointInTime.Revision)
+                : new RecoveryTarget.Revision(pointInTime.Revision) { AsOf = DateTimeOffset.MaxValue }
         );
 
     /// <summary>

@@ -12,6 +12,9 @@ namespace Store.Agent.Restore;
 /// </summary>
 public sealed class BackupReader(IBackupTarget target, BackupKey? key)
 {
+    /// <summary>The catalog that is informed of damaged parts, if this process may write to the target.</summary>
+    internal BackupCatalog? DamageCatalog { get; init; }
+
     /// <summary>Downloads, decrypts and decompresses one snapshot file of a backup.</summary>
     /// <exception cref="BackupException">
     /// A part is missing or damaged, the key does not decrypt it, or the backup target is unreachable.
@@ -112,14 +115,19 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
     {
         var name = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
         var expected = manifest.Parts[number];
-        var stored = await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken)
-            ?? throw Damaged(name, "it is missing");
-        if (stored.Length != expected.StoredBytes)
-            throw Damaged(name, $"it has {stored.Length} bytes instead of {expected.StoredBytes}");
-        if (Convert.ToHexStringLower(SHA256.HashData(stored)) != expected.Sha256)
-            throw Damaged(name, "checksum mismatch");
-        return stored;
+        var stored = await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken);
+        if (FindDefect(stored, expected) is not { } defect)
+            return stored!;
+        if (DamageCatalog is not null)
+            await DamageCatalog.ReportDamageAsync(manifest, number, cancellationToken);
+        throw Damaged(name, defect);
     }
+
+    static string? FindDefect(byte[]? stored, Part expected) =>
+        stored is null ? "it is missing"
+        : stored.Length != expected.StoredBytes ? $"it has {stored.Length} bytes instead of {expected.StoredBytes}"
+        : Convert.ToHexStringLower(SHA256.HashData(stored)) != expected.Sha256 ? "checksum mismatch"
+        : null;
 
     BackupException Damaged(string name, string reason) =>
         new(BackupFailure.Damaged, $"{target.Location}: the object {name} is damaged: {reason}");

@@ -15,36 +15,58 @@ public static class RecoveryPlanner
 
     /// <summary>Finds the plan for a recovery target.</summary>
     /// <param name="cluster">
-    /// The cluster's ID or incarnation in hexadecimal, or <c>null</c> if the location contains only one cluster.
+    /// A value for <see cref="BackupSet.Matches"/>, or <c>null</c> if the location contains only one backup set.
     /// </param>
     /// <exception cref="BackupException">No backup matches. The message lists the available alternatives.</exception>
     public static RecoveryPlan Find(CatalogContent content, string? cluster, RecoveryTarget target)
     {
-        var clusters = content
-            .Backups.GroupBy(backup => backup.DirectoryPath)
-            .Where(backups => cluster is null || BelongsToCluster(backups.First(), cluster))
-            .ToList();
-        if (clusters.Count == 0)
-            throw NotFound(content, cluster);
-        if (clusters.Count > 1)
-        {
-            var descriptions = clusters.OrderByDescending(LatestTime).Select(Describe);
+        var sets = BackupSet.FindAll(content).Where(set => cluster is null || set.Matches(cluster)).ToList();
+        return sets is [] ? throw NotFound(content, cluster) : Choose(sets, isSelected: cluster is not null, target);
+    }
+
+    /// <summary>
+    /// Finds the plan in the only set. Among clones, a recovery point from before their fork needs no choice either.
+    /// </summary>
+    static RecoveryPlan Choose(List<BackupSet> sets, bool isSelected, RecoveryTarget target)
+    {
+        var areClones = sets.Count > 1 && sets.TrueForAll(set => set.Incarnation == sets[0].Incarnation);
+        if (sets.Count > 1 && !(areClones && HaveSamePlan(sets, target)))
             throw new BackupException(
                 BackupFailure.NotRecoverable,
-                $"the location contains backups of multiple clusters or timelines: {string.Join(", ", descriptions)};"
-                    + $" select one with --backup-set (backupSetID with the operator)"
+                "the location contains backups of multiple "
+                    + (areClones ? "histories, because the cluster was cloned" : "clusters or timelines")
+                    + $": {string.Join(", ", sets.Select(Describe))}; select one with --backup-set (backupSetID with"
+                    + " the operator)"
+                    + (areClones ? ". An agent's /status reports the set of its member as backupSet" : "")
             );
-        }
-        var own = clusters[0].ToList();
-        var plan = RecoveryPlan.Find(own, target, out var reason)
-            ?? throw new BackupException(BackupFailure.NotRecoverable, reason + DescribeUnusable(content));
-        if (cluster is null && FindUnusableInOtherCluster(content, plan) is { } other)
-            throw new BackupException(
+        var plan = FindIn(sets[0].Content, target) with { BackupSet = sets[0].Id };
+        return !isSelected && FindUnusableInOtherCluster(sets[0].Content, plan) is { } other
+            ? throw new BackupException(
                 other.Failure,
                 $"{other.Message}. That backup belongs to a different cluster and is newer than all usable backups; to"
-                    + $" restore the usable backups, specify --backup-set {plan.Chain[0].Incarnation}"
+                    + $" restore the usable backups, specify --backup-set {plan.BackupSet}"
                     + $" (backupSetID with the operator)"
-            );
+            )
+            : plan;
+    }
+
+    static bool HaveSamePlan(List<BackupSet> sets, RecoveryTarget target) =>
+        target is not RecoveryTarget.Latest
+        && sets.Select(set => RecoveryPlan.Find(set.Backups, target, out _))
+            .Select(plan => (plan?.Chain[^1].Id, plan?.Until, plan?.State))
+            .Distinct()
+            .ToList()
+            is [{ Id: not null }];
+
+    /// <summary>Finds the plan for a recovery target in backups that are known to belong to one set.</summary>
+    /// <inheritdoc cref="Find" path="/exception"/>
+    internal static RecoveryPlan FindIn(CatalogContent content, RecoveryTarget target)
+    {
+        if (content.Backups.Count == 0)
+            throw NotFound(content, cluster: null);
+        var own = content.Backups.ToList();
+        var plan = RecoveryPlan.Find(own, target, out var reason)
+            ?? throw new BackupException(BackupFailure.NotRecoverable, reason + DescribeUnusable(content));
         return
             target is not RecoveryTarget.Revision
             && (FindUnusableAfter(content, plan, target) ?? FindGapAfter(own, plan, target)) is { } newer
@@ -52,7 +74,7 @@ public static class RecoveryPlanner
                 newer.Failure,
                 $"{newer.Message}. The latest usable recovery point is"
                     + $" {plan.RecoveryTime.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}; to restore it, specify revision"
-                    + $" {plan.Until}"
+                    + $" {plan.Until}{(plan.NeedsAsOf ? $" ({plan.PointFlags})" : "")}"
             )
             : plan;
     }
@@ -67,15 +89,16 @@ public static class RecoveryPlanner
                 BackupFailure.NotRecoverable,
                 $"no usable backup belongs to cluster {name}{DescribeUnusable(content)}"
             );
+        var clones = sets.FindAll(set => set.Incarnation == latest.Incarnation);
         // Every restore raises the revision. If the times disagree, a clock was wrong, two clusters share the name, or
         // an empty cluster was started in between.
-        if (sets.Find(set => set.Revision > latest.Revision) is { } ahead)
+        if (sets.Except(clones).FirstOrDefault(set => set.Revision > latest.Revision) is { } ahead)
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"backup set {latest.Id} of cluster {name} is the latest, but {ahead.Id} has a higher revision; select"
                     + " one with --backup-set (backupSetID with the operator)"
             );
-        return Find(content with { Backups = latest.Backups }, cluster: null, target);
+        return Choose(clones, isSelected: false, target);
     }
 
     /// <summary>
@@ -195,22 +218,16 @@ public static class RecoveryPlanner
 
     static string TimestampOf(DateTimeOffset time) => BackupName.TimestampOf(BackupName.NewId(time, 0));
 
-    static bool BelongsToCluster(Manifest backup, string cluster) =>
-        cluster == backup.ClusterId || cluster == backup.Incarnation || cluster == backup.DirectoryPath;
-
-    static DateTimeOffset LatestTime(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
-
-    static string Describe(IGrouping<string, Manifest> cluster) =>
-        $"{cluster.First().Incarnation} (last backed up"
-        + $" {LatestTime(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
-        + $" {cluster.Max(backup => backup.To)})";
+    static string Describe(BackupSet set) =>
+        $"{set.Id} (last backed up {set.Backups.Max(backup => backup.Time).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'},"
+        + $" revision {set.Revision ?? set.Backups.Max(backup => backup.To)})";
 
     static BackupException NotFound(CatalogContent content, string? cluster) =>
         new(
             BackupFailure.NotRecoverable,
             content.Backups.Count > 0
                     ? $"backup set {cluster} was not found; the backup sets are:"
-                        + $" {string.Join(", ", content.Backups.Select(backup => backup.Incarnation).Distinct())}"
+                        + $" {string.Join(", ", BackupSet.FindAll(content).Select(set => set.Id))}"
                         + DescribeUnusable(content)
                 : content.Unusable.Select(problem => problem.ActualLocation).OfType<string>().Distinct().ToList()
                     is { Count: > 0 } locations

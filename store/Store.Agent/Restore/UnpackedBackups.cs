@@ -17,7 +17,11 @@ public sealed class UnpackedBackups : IDisposable
     readonly string name = $"restore-{Guid.NewGuid():N}";
     readonly List<ScratchFile> files = [];
     readonly List<SnapshotArchive> archives = [];
-    readonly List<ChainLink> links = [];
+    readonly List<Unpacked> chain = [];
+
+    /// <summary>An open snapshot file.</summary>
+    /// <param name="Earlier">The states that the file has before its last one, oldest first.</param>
+    sealed record Unpacked(ChainLink Link, Position Position, IReadOnlyList<Position> Earlier);
 
     UnpackedBackups(ScratchSpace scratch, RecoveryPlan plan)
     {
@@ -32,17 +36,42 @@ public sealed class UnpackedBackups : IDisposable
     /// <summary>
     /// The backend at the plan's revision. It reads from the archives and must not be used after disposal.
     /// </summary>
-    public BackendChain Backend => new(links, new(Plan.Until));
+    public BackendChain Backend => new(Links(), new(Plan.Until));
 
     /// <summary>
     /// A backend like <see cref="Backend"/> that also includes every revision since the compaction revision of the
     /// first backup.
     /// </summary>
-    public BackendChain History => new(links, new(Plan.Until)) { KeepsHistory = true };
+    public BackendChain History => new(Links(), new(Plan.Until)) { KeepsHistory = true };
 
     /// <summary>Returns a backend like <see cref="Backend"/>. See <see cref="BackendChain.Compacted"/>.</summary>
     public BackendChain CompactedAt(long revision) =>
-        new(links, new(Plan.Until)) { Compacted = new Revision(revision) };
+        new(Links(), new(Plan.Until)) { Compacted = new Revision(revision) };
+
+    /// <summary>Returns the content of one backup that can replace the plan's incremental backups.</summary>
+    internal IReadOnlyList<BackendBucket> Merge()
+    {
+        var states = EarlierStates.Record([
+            .. chain.Select(file => (file.Link, file.Position.AppliedIndex, file.Earlier.Count > 0)),
+        ]);
+        return [.. Backend.Buckets.Append(states).OrderBy(bucket => bucket.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Returns the links that the chain would have if its last file had never been merged.</summary>
+    List<ChainLink> Links()
+    {
+        var (last, state) = (chain[^1], Plan.State.Position);
+        var links = chain.SkipLast(1).Select(file => file.Link).ToList();
+        var reached = chain.Count > 1 ? chain[^2].Position : default;
+        if (last.Earlier.LastOrDefault(earlier => earlier < state) is var previous && previous > reached)
+            links.Add(EarlierStates.RewindWithoutKeys(last.Link, previous.AppliedIndex));
+        links.Add(
+            last.Earlier.Contains(state)
+                ? EarlierStates.Rewind(last.Link, state.AppliedIndex, new(state.Revision))
+                : last.Link
+        );
+        return links;
+    }
 
     /// <summary>Downloads and opens the backups of a plan.</summary>
     /// <param name="scratch">The scratch space in which a directory is created for the unpacked content.</param>
@@ -70,26 +99,37 @@ public sealed class UnpackedBackups : IDisposable
 
     /// <summary>
     /// Returns the snapshot files that a plan requires. A backup that was created by concatenating incremental backups
-    /// contains several files. A file is skipped if the preceding backup already extends past it, or if an earlier file
-    /// already reaches the target revision. A file that ends exactly at the target revision is still required, because
-    /// it may contain changes that have no revision, such as lease changes.
+    /// contains several files. A file is skipped if the preceding backup already extends past it, or if it follows the
+    /// plan's state.
     /// </summary>
     internal static IEnumerable<(Manifest Backup, BackupContent Content)> RequiredContents(RecoveryPlan plan)
     {
-        var reached = 0L;
+        var (state, reached) = (plan.State.Position, default(Position?));
         foreach (var backup in plan.Chain)
         {
-            var contents = backup.Contents;
-            for (var i = 0; i < contents.Length; i++)
+            foreach (var content in BackupStates.Contents(backup))
             {
-                if (
-                    contents[i].To >= reached
-                    && (i == 0 || contents[i].To <= plan.Until || contents[i - 1].To < plan.Until)
-                )
-                    yield return (backup, contents[i]);
+                var isLast = ReferenceEquals(backup, plan.Chain[^1]) && content.Position >= state;
+                if (!isLast && content.Position <= reached)
+                    continue;
+                yield return (backup, content);
+                if (isLast)
+                    yield break;
+                reached = content.Position;
             }
-            reached = Math.Max(reached, backup.To);
         }
+    }
+
+    static List<Position> EarlierStatesOf(Manifest backup, BackupContent content)
+    {
+        var start = BackupStates.Contents(backup).LastOrDefault(other => other.FirstPart < content.FirstPart)?.Position;
+        return
+        [
+            .. BackupStates
+                .Of(backup)
+                .Select(state => state.Position)
+                .Where(state => state < content.Position && !(state <= start)),
+        ];
     }
 
     async Task UnpackAsync(
@@ -116,7 +156,7 @@ public sealed class UnpackedBackups : IDisposable
             await reader.ReadAsync(backup, content, file.Path, cancellationToken);
             var archive = Open(backup, file.Path);
             archives.Add(archive);
-            links.Add(new(archive.Read, new(content.To)));
+            chain.Add(new(new(archive.Read, new(content.To)), content.Position, EarlierStatesOf(backup, content)));
         }
         catch (BackupException e) when (e.Failure == BackupFailure.Damaged)
         {

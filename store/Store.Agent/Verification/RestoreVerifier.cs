@@ -16,6 +16,9 @@ namespace Store.Agent.Verification;
 /// </summary>
 public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, ScratchSpace scratch, TimeProvider time)
 {
+    /// <summary>Returns the member's lineage in a directory.</summary>
+    public Func<string, Lineage> LineageIn { get; init; } = _ => Lineage.Unknown;
+
     /// <summary>Runs a restore verification.</summary>
     /// <param name="reference">
     /// A backup that was taken for this verification and includes the member's hash. The hashes are compared at this
@@ -33,7 +36,7 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         VerificationResult Result(long revision, bool hashCompared, string? problem) =>
             new(at, Stopwatch.GetElapsedTime(started), revision, hashCompared, problem, reader.Recipient is not null);
 
-        var content = await catalog.ReadAsync(cluster, cancellationToken);
+        var content = LineageIn(cluster).Past(await catalog.ReadAsync(cluster, cancellationToken));
         if (RecoveryPlan.Newest(content.Backups) is not { } plan)
             return Result(
                 0,

@@ -30,17 +30,26 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         // Checksums include the epoch's ID, which the first leader of a restored cluster assigns with the incarnation.
         while (node.View is { Cluster.Incarnation: 0, Replication.Epochs: [.., { Id: 0 }] })
             await Task.Delay(TimeSpan.FromMilliseconds(20), time, call.Aborted);
+        if (request.HeaderOnly)
+        {
+            await call.Stream!.WriteAsync(
+                new CopyResponse { Header = await ChecksumAsync(request, call) },
+                call.Aborted
+            );
+            return;
+        }
         using var permit = await call.AcquireAsync(flow.Snapshots);
         using var view = await flow.PinnedViews.PinAsync(node, call.Http);
         call.Stream!.ThrowIfRevoked();
-        var now = TimedRevision.After(view.RevisionTimes.Last(view.View.Revision), view.View.Revision, node.Clock);
+        var now = Now(view);
         var after = new Revision(request.AfterRevision);
         var error = CheckBase(view.View, after);
         if (error != StoreError.None && !request.Full)
             throw StatusMapping.ToException(error);
         var buckets = EtcdBackend.Buckets(view, request.Full ? Revision.None : after);
         using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
-        var head = CreateHeader(view, layout, now);
+        var head = CreateHeader(view, now);
+        head.SizeBytes = layout.SizeBytes + SnapshotService.HashBytes;
         if (view.View.Replication.Cluster is { Link.Stage: Protocol.Replication.LinkStage.Following } link)
             head.LagMs = link.LagMs(now.TimeMs);
         if (request.WithHash)
@@ -57,6 +66,21 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         );
     }
 
+    async Task<CopyHeader> ChecksumAsync(CopyRequest request, RpcCall call)
+    {
+        using var view = await flow.PinnedViews.PinAsync(node, call.Http);
+        call.Stream!.ThrowIfRevoked();
+        var after = new Revision(request.AfterRevision);
+        if (CheckBase(view.View, after) is not StoreError.None and var error)
+            throw StatusMapping.ToException(error);
+        var head = CreateHeader(view, Now(view));
+        head.AfterChecksum = ChecksumOf(view, after);
+        return head;
+    }
+
+    TimedRevision Now(PinnedView view) =>
+        TimedRevision.After(view.RevisionTimes.Last(view.View.Revision), view.View.Revision, node.Clock);
+
     public static ValueTask<RpcResult> RoleAsync(RoleRequest request, RpcCall call) =>
         new(RpcResult.Of(new RoleResponse { Name = AuthView.Backup }));
 
@@ -68,9 +92,22 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
                     ClusterId = identity.ClusterId,
                     Incarnation = node.View.Cluster.Incarnation,
                     Origin = OriginOf(node.View),
+                    Recoveries = RecoveriesOf(node.View),
                 }
             )
         );
+
+    static Recoveries RecoveriesOf(StateView view) =>
+        new()
+        {
+            Items =
+            {
+                view
+                    .Replication.Epochs.Where(epoch => epoch.Cause == Protocol.Replication.EpochCause.Recovery)
+                    .Select(epoch => new Recovery { Id = epoch.Id, StartRevision = epoch.StartRevision }),
+            },
+            IsStandby = view.Replication.Cluster is { Link.Stage: Protocol.Replication.LinkStage.Following },
+        };
 
     /// <summary>A standby has the epochs of its primary, so the epoch must be this cluster's own.</summary>
     static RestoreOrigin? OriginOf(StateView view) =>
@@ -153,7 +190,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             ClockOffsetMs = timestamp.OffsetMs,
         };
 
-    CopyHeader CreateHeader(PinnedView pinned, BoltLayout layout, TimedRevision now)
+    CopyHeader CreateHeader(PinnedView pinned, TimedRevision now)
     {
         var view = pinned.View;
         return new()
@@ -164,7 +201,6 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             Revision = view.Revision.Value,
             CompactRevision = view.CompactionPoints.Highest,
             Checksum = ChecksumOf(pinned, view.Revision),
-            SizeBytes = layout.SizeBytes + SnapshotService.HashBytes,
             TimeMs = now.TimeMs,
             ClockEra = now.Era,
             ClockOffsetMs = now.OffsetMs,

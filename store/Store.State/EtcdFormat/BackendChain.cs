@@ -77,10 +77,10 @@ public sealed class BackendChain
         ];
 
     /// <summary>
-    /// The leases from earlier backups in the chain, for use as <see cref="RestoreOptions.FormerLeases"/>.
+    /// The leases of the backup before the last one, for use as <see cref="RestoreOptions.FormerLeases"/>.
     /// </summary>
     public IEnumerable<BackendPair>? FormerLeases =>
-        until == links[^1].To ? null : links.SkipLast(1).SelectMany(link => link.Read(BackendKeys.Lease));
+        until == links[^1].To ? null : links.SkipLast(1).TakeLast(1).SelectMany(link => link.Read(BackendKeys.Lease));
 
     public IEnumerable<BackendPair> Read(string bucket) =>
         bucket switch

@@ -224,6 +224,29 @@ public sealed class BackupReadyTests
     }
 
     [Fact]
+    public void Holes_and_clones_are_listed_and_the_backup_set_is_the_one_of_the_cluster()
+    {
+        var report = RecentReport() with
+        {
+            BackupSet = "00000000000000a1",
+            Clones = ["00000000000000b2", "not an ID"],
+            Holes = [new(Now.AddHours(-3), Now.AddHours(-2), FirstRevision: 4, LastRevision: 16)],
+        };
+        var first = Build(BackedUpWorld().Agent(1, report.Bounded())).Backup!;
+        BackupStatus StatusAfter(AgentReport next) =>
+            Build(BackedUpWorld().Status(status => status with { Backup = first }).Agent(1, next.Bounded())).Backup!;
+
+        Assert.Equal(
+            ("00000000000000a1", "00000000000000b2"),
+            (first.BackupSetId, Assert.Single(first.CloneBackupSetIds!))
+        );
+        var hole = Assert.Single(first.Holes!);
+        Assert.Equal((Now.AddHours(-3).UtcDateTime, 4, 16), (hole.From, hole.FirstRevision, hole.LastRevision));
+        Assert.Same(first, StatusAfter(report));
+        Assert.Null(StatusAfter(report with { Holes = [] }).Holes);
+    }
+
+    [Fact]
     public void The_last_verification_result_survives_an_agent_restart()
     {
         var previous = Build(

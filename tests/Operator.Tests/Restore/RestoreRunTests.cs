@@ -30,6 +30,7 @@ public sealed class RestoreRunTests
     [InlineData("before the first backup", "ID beef")]
     [InlineData("between recovery points", "2026-11-20T14:00:00Z.*2026-11-19T22:00:00Z.*2026-11-20T22:00:00Z")]
     [InlineData("before the oldest recovery point", "2026-11-19T22:00:00Z.*spec.time.*2026-11-18T14:00:00Z")]
+    [InlineData("in a hole", "damaged.*2026-11-20T14:00:00Z and 2026-11-20T14:02:00Z")]
     [InlineData("not backed up yet", "latest recovery point.*2026-11-23 09:59:55Z")]
     [InlineData("all backups are incomplete", "first backup")]
     [InlineData("revision too new", "revision 91 .*latest.* 90")]
@@ -139,6 +140,18 @@ public sealed class RestoreRunTests
                 break;
             case "before the oldest recovery point":
                 (context, spec) = (WithOlderRecoveryPoints(context), spec with { Time = "2026-11-18T14:00:00Z" });
+                break;
+            case "in a hole":
+                var start = new DateTimeOffset(2026, 11, 20, 14, 0, 0, TimeSpan.Zero);
+                AgentHole[] holes = [new(start, start.AddMinutes(2), FirstRevision: 4, LastRevision: 16)];
+                context = context with
+                {
+                    Agents = context.Agents.ToDictionary(
+                        agent => agent.Key,
+                        agent => agent.Value with { Holes = holes }
+                    ),
+                };
+                spec = spec with { Time = "2026-11-20T14:01:00Z" };
                 break;
             case "not backed up yet":
                 spec = spec with { Time = "2026-11-23T09:59:56Z" };

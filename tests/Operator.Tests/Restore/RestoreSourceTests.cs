@@ -117,6 +117,15 @@ public sealed class RestoreSourceTests
     }
 
     [Fact]
+    public void A_StoreBackup_is_restored_with_its_own_users_and_leases()
+    {
+        var taken = Succeeded with { Time = new DateTime(2026, 11, 27, 20, 34, 5, DateTimeKind.Utc) };
+        var source = Assert.IsType<RestoreSource.Resolved>(RestoreSource.Resolve(NamedBackupSpec, Backup(taken)));
+
+        Assert.Equal("2026-11-27T20:34:05.999Z", source.Restore.AsOf);
+    }
+
+    [Fact]
     public void An_explicit_backup_target_resolves_to_itself() =>
         Assert.Equal(
             new RestoreSource.Resolved(new RestoreSpec { From = Source.Target }),

@@ -213,11 +213,11 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void A_damaged_backup_with_only_lease_changes_falls_back_to_the_previous_revision()
+    public void A_damaged_backup_with_only_lease_changes_falls_back_to_the_previous_state()
     {
         var leaseOnly = Incremental(120, 120, at: 2) with { AppliedIndex = 999 };
         Manifest[] backups = [Full(100), Incremental(100, 120, at: 1), leaseOnly];
-        Assert.Equal(119, RecoveryPlan.Newest(backups)!.FindFallback([leaseOnly], backups)!.Until);
+        Assert.Equal(120, RecoveryPlan.Newest(backups)!.FindFallback([leaseOnly], backups)!.Until);
     }
 
     [Fact]

@@ -16,8 +16,8 @@ public sealed class AgentTakeoverTests : IDisposable
     string Location => directory.CreateSubdirectory("backups").FullName;
 
     /// <summary>
-    /// An active agent caches its listing for 30 seconds, and the role changes twice within that time. Chaos seed
-    /// 311103145 found an agent that continued from such a listing.
+    /// An agent caches its listing, and its role can change twice meanwhile. Chaos seed 311103145 found an agent that
+    /// continued from such a listing.
     /// </summary>
     [Fact]
     public async Task An_agent_that_becomes_active_again_continues_from_the_backups_of_the_other_agent()

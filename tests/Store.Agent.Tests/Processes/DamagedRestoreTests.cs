@@ -23,7 +23,8 @@ public sealed partial class DamagedRestoreTests : IDisposable
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var incrementals = await FullAndIncrementalsAsync(["first", "second", "third"], cancellationToken);
+        await using var member = await MemberProcess.StartSingleAsync();
+        var incrementals = await FullAndIncrementalsAsync(member, ["first", "second", "third"], cancellationToken);
         var part = CorruptFirstPart(incrementals[^1]);
         var error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
         Assert.Contains($"{part} is damaged: checksum mismatch", error, StringComparison.Ordinal);
@@ -63,6 +64,47 @@ public sealed partial class DamagedRestoreTests : IDisposable
         ).Error;
         Assert.Contains($" --backup-set {alsoDamaged.BackupSet}", error, StringComparison.Ordinal);
         Assert.Equal("older", await RestoreAsSuggestedAsync(error, cancellationToken));
+    }
+
+    [Fact]
+    public async Task After_a_failed_verification_a_full_backup_follows_and_the_hole_is_reported()
+    {
+        var token = TestContext.Current.CancellationToken;
+        Directory.CreateDirectory(Location);
+        await using var member = await MemberProcess.StartSingleAsync();
+        var incrementals = await FullAndIncrementalsAsync(member, ["first", "second", "third"], token);
+        CorruptFirstPart(incrementals[1]);
+        var scratch = Path.Combine(directory.FullName, "scratch");
+
+        await using var agent = new AgentUnderTest(member.ClientUrl, Location, scratch, "--verification-interval=1h");
+        await agent.WaitAsync("a hole is reported", status => status.GetProperty("holes").GetArrayLength() > 0, token);
+        await agent.WaitForRevisionAsync(await PutAsync(member, "fourth", token), token);
+
+        var missing = incrementals[1].Revision;
+        var status = await agent.StatusAsync(token);
+        var listed = Shell.Run(Binaries.Store, "backup-sets", $"--location={Location}", "-o", "json").Succeeded();
+        foreach (var report in new[] { status, System.Text.Json.JsonElement.Parse(listed.Output)[0] })
+        {
+            var hole = Assert.Single(report.GetProperty("holes").EnumerateArray());
+            Assert.Equal(
+                $"{missing} {missing}",
+                $"{hole.GetProperty("firstRevision")} {hole.GetProperty("lastRevision")}"
+            );
+        }
+        var history = new Protocol.History.HistoryService.HistoryServiceClient(member.Channel);
+        Assert.Equal(
+            missing,
+            Assert.Single((await history.BackupsAsync(new(), cancellationToken: token)).Holes).FirstRevision
+        );
+        Assert.Matches(@"\nstore_backup_window_holes\S* 1\b", await agent.GetAsync("/metrics", token));
+        Assert.Contains(
+            $"revisions {missing} to {missing}",
+            Shell.Run(Binaries.Store, "backup-sets", $"--location={Location}").Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(2, status.GetProperty("fullBackups").GetInt32());
+        Assert.Equal("fourth", await RestoreAsSuggestedAsync("restore it with --at 0s", token));
+        Assert.Equal("first", await RestoreAsSuggestedAsync($"restore it with --at {missing - 1}", token));
     }
 
     public void Dispose() => directory.Delete(recursive: true);
@@ -106,14 +148,14 @@ public sealed partial class DamagedRestoreTests : IDisposable
     /// Takes a full backup and then one incremental backup per value, and returns the incremental backups.
     /// </summary>
     async Task<IReadOnlyList<BackupInfo>> FullAndIncrementalsAsync(
+        MemberProcess member,
         IReadOnlyList<string> values,
         CancellationToken cancellationToken
     )
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
-        await PutAsync(cluster[0], "initial", cancellationToken);
+        await PutAsync(member, "initial", cancellationToken);
         await using var agent = new AgentUnderTest(
-            cluster[0].ClientUrl,
+            member.ClientUrl,
             Location,
             Path.Combine(directory.FullName, "scratch")
         );
@@ -125,7 +167,7 @@ public sealed partial class DamagedRestoreTests : IDisposable
         List<BackupInfo> incrementals = [];
         foreach (var value in values)
         {
-            var revision = await PutAsync(cluster[0], value, cancellationToken);
+            var revision = await PutAsync(member, value, cancellationToken);
             status = await agent.WaitAsync(
                 $"an incremental backup contains {value}",
                 status => status.GetProperty("recoverableRevision").GetInt64() >= revision,

@@ -40,6 +40,8 @@ public sealed class ShadowBackupTests : IDisposable
         Assert.Contains("before the gap", (await shadow.RunAsync($"show key --at {before}")).Succeeded().Output);
         Assert.NotEqual(0, (await shadow.RunAsync($"show key --at {before + 1}")).ExitCode);
         Assert.Single(await BackupSetsAsync());
+        var hole = Assert.Single((await agent.StatusAsync(Token)).GetProperty("holes").EnumerateArray());
+        Assert.Equal(before + 1, hole.GetProperty("firstRevision").GetInt64());
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Members;
 using Store.Agent.Monitoring;
@@ -16,7 +17,7 @@ public sealed class AgentStateTests
     {
         var backup = TestManifests.Full(to: 10, at: TimeSpan.FromMilliseconds(100).TotalHours);
 
-        state.Observe(MemberAt(backup), new([backup], []), At(nowMs));
+        state.Observe(MemberAt(backup), new([backup], []), Lineage.Unknown, At(nowMs));
 
         Assert.Equal((At(expectedStartMs), At(nowMs)), (state.Status.RecoverableFrom, state.Status.RecoverableTo));
     }
@@ -29,7 +30,7 @@ public sealed class AgentStateTests
         var backup = TestManifests.Full(to: 10, at: 0) with { Points = [new(10, At(5_000)) { LagMs = 3_000 }] };
         state.RecordFailure(new(BackupFailure.Unreachable, "the bucket did not respond"), At(6_000));
 
-        state.Observe(MemberAt(backup) with { Revision = revision }, new([backup], []), At(9_000));
+        state.Observe(MemberAt(backup) with { Revision = revision }, new([backup], []), Lineage.Unknown, At(9_000));
 
         Assert.Equal((At(2_000), isKept), (state.Status.RecoverableTo, state.Status.LastFailure is not null));
     }

@@ -14,8 +14,17 @@ const describeVerification = ({ failed, problem, duration_ms: took, revision }) 
   failed ? html`<span class="bad">Verification failed. ${problem}</span>`
   : `Revision ${count(revision)} was restored and verified${took > 0 ? ` in ${(took / 1000).toFixed(1)} s` : ''}`;
 
+/**
+ * @param {{from_ms?: string, until_ms?: string, first_revision?: string, last_revision?: string}} hole
+ * @returns {string}
+ */
+const describeHole = ({ from_ms: from, until_ms: until, first_revision: first, last_revision: last }) =>
+  `The time between ${time(from)} and ${time(until)} cannot be restored${
+    Number(first) <= Number(last) ? ` (revisions ${count(first)} to ${count(last)})` : ''
+  }. Its backups are damaged or were never taken.`;
+
 function Status({ backups }) {
-  const { recoverable_from_ms: from, recoverable_to_ms: to, unusable = [] } = backups;
+  const { recoverable_from_ms: from, recoverable_to_ms: to, unusable = [], holes = [], clones = [] } = backups;
   const describeFailure = ({ problem = '', time_ms: failed }) =>
     `${problem} ${Number(failed) < Number(to) ? '(Backups have succeeded since then.)' : ''}`;
   const rows = [
@@ -29,8 +38,15 @@ function Status({ backups }) {
       <strong>
         ${to ? `Recoverable from ${time(from)} to ${time(to)} (${ago(to)}).` : 'No recovery point exists yet.'}
       </strong>
-      ${' '}Every revision in this window can be restored. Before it, only daily and weekly full backups are kept.
+      ${' '}Every revision in this window can be restored.${' '}
+      ${holes.length ? 'Earlier backups have holes.' : 'Before it, only daily and weekly full backups are kept.'}
     <//>
+    ${holes.map(hole => html`<${Notice} level="warning">${describeHole(hole)}<//>`)}
+    ${clones.length > 0 && html`
+      <${Notice} level="warning">
+        Clones of this cluster have backups at the same location: ${clones.join(', ')}. To restore this cluster,
+        add <code>--backup-set ${backups.backup_set}</code>.
+      <//>`}
     ${backups.needs_private_key && html`
       <${Notice}>
         The backups use public-key encryption, and the agent does not have the private key. This console can read at

@@ -95,7 +95,9 @@ sealed class ShadowHealth(ShadowPod pod) : IDisposable
         var oldest = (DateTimeOffset?)agent["recoverableFrom"];
         return covered is { } time
             ? new(
-                $"recoverable from {oldest?.UtcDateTime:s}Z to {time.UtcDateTime:s}Z" + $" in {agent["location"]}",
+                $"recoverable from {oldest?.UtcDateTime:s}Z to {time.UtcDateTime:s}Z"
+                    + $" in {agent["location"]}"
+                    + (agent["holes"] is JsonArray { Count: > 0 and var holes } ? $", with {holes} earlier holes" : ""),
                 IsHealthy: time > since
             )
             : new("the location has no backup of the current timeline");

@@ -19,6 +19,8 @@ static class BackupSetsCommand
         List the backup sets at a location and their recovery windows, latest first.
 
         No member has to run. ENCRYPTION KEYS lists the keys that a set needs, by their position in the key file.
+        Each window has a row. HOLE BEFORE shows the revisions before it that are damaged or were never backed up.
+        Clones of a cluster that share a location are separate sets.
         """;
 
     static readonly Option<string> Location = Vocabulary.Location("Location of the agent's backups (required)."),
@@ -43,7 +45,7 @@ static class BackupSetsCommand
         var isJson = UserInput.ReadFormat(parsed, "json") == "json";
         var key = parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
         using var target = ObjectStoreOptions.Read(parsed, Location.Name, location).Open();
-        var content = await new BackupCatalog(target, key).ReadAsync("", CancellationToken.None);
+        var content = await new BackupCatalog(target, key).InspectAsync(CancellationToken.None);
         if (content is { Backups: [], Unusable: [var first, ..] })
             throw new BackupException(first.Failure, $"no backup can be read: {first.Message}");
         var sets = BackupSet.FindAll(content);
@@ -53,16 +55,22 @@ static class BackupSetsCommand
             TextTable.Write(
                 Console.Out,
                 [
-                    ["BACKUP SET", "CLUSTER", "LATEST REVISION", "ENCRYPTION KEYS", "FROM", "UNTIL"],
+                    ["BACKUP SET", "CLUSTER", "LATEST REVISION", "ENCRYPTION KEYS", "FROM", "UNTIL", "HOLE BEFORE"],
                     .. sets.SelectMany(set => Rows(set, key)),
                 ]
+            );
+        foreach (var clones in sets.Where(set => set.HasClone).GroupBy(set => set.Incarnation, set => set.Id))
+            await Console.Error.WriteLineAsync(
+                $"clones: {string.Join(", ", clones)} are histories of one cluster; an agent's /status reports the set"
+                    + " of its member as backupSet"
             );
         foreach (var problem in content.UnusableSummary)
             await Console.Error.WriteLineAsync($"unusable: {problem}");
     }
 
     static IEnumerable<string[]> Rows(BackupSet set, BackupKey? key) =>
-        from window in set.Windows(DateTimeOffset.UtcNow).Reverse().DefaultIfEmpty()
+        from windows in new[] { set.Windows(DateTimeOffset.UtcNow) }
+        from window in windows.Reverse().DefaultIfEmpty()
         select new[]
         {
             set.Id,
@@ -71,6 +79,17 @@ static class BackupSetsCommand
             string.Join(',', KeysOf(set, key)),
             Format(window?.From),
             Format(window?.Until),
+            Describe(
+                RecoveryHole.FindAll(windows).FirstOrDefault(hole => hole.LastRevision + 1 == window?.FirstRevision)
+            ),
+        };
+
+    static string Describe(RecoveryHole? hole) =>
+        hole switch
+        {
+            null => "",
+            _ when hole.FirstRevision > hole.LastRevision => $"since {Format(hole.From)}",
+            _ => $"revisions {hole.FirstRevision} to {hole.LastRevision}",
         };
 
     static JsonObject Json(BackupSet set, BackupKey? key) =>
@@ -81,10 +100,23 @@ static class BackupSetsCommand
             ["revision"] = set.Revision,
             ["keys"] = new JsonArray([.. KeysOf(set, key)]),
             ["windows"] = new JsonArray([.. set.Windows(DateTimeOffset.UtcNow).Select(Json)]),
+            ["holes"] = new JsonArray([.. RecoveryHole.FindAll(set.Windows(DateTimeOffset.UtcNow)).Select(Json)]),
+            ["incarnation"] = set.Incarnation,
         };
 
     static JsonObject Json(RecoveryWindow window) =>
-        new() { ["from"] = Format(window.From), ["until"] = Format(window.Until) };
+        Json(window.From, window.Until, window.FirstRevision, window.LastRevision);
+
+    static JsonObject Json(RecoveryHole hole) => Json(hole.From, hole.Until, hole.FirstRevision, hole.LastRevision);
+
+    static JsonObject Json(DateTimeOffset from, DateTimeOffset until, long firstRevision, long lastRevision) =>
+        new()
+        {
+            ["from"] = Format(from),
+            ["until"] = Format(until),
+            ["firstRevision"] = firstRevision,
+            ["lastRevision"] = lastRevision,
+        };
 
     static IEnumerable<int> KeysOf(BackupSet set, BackupKey? file) =>
         from key in (file?.All ?? []).Index()

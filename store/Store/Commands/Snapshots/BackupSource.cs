@@ -18,15 +18,19 @@ namespace Store.Commands.Snapshots;
 /// </summary>
 sealed class BackupSource(ParseResult parsed, LocationOptions location, RecoveryTarget target)
 {
+    /// <summary>The operator uses the variable, because earlier versions reject the flag.</summary>
+    const string AsOfVariable = "STORE_RESTORE_AS_OF";
+
     static readonly Option<string> Location = Vocabulary.Location("Restore from the agent's backups at this location."),
         At = Vocabulary.At(
             "Point in time to restore: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z). Defaults to"
                 + " the latest recovery point. Requires --location."
         ),
+        AsOf = AsOfOption(),
         Cluster = Value(
             "--backup-set",
             "ID",
-            "Cluster to restore if the location contains backups of several clusters. Requires --location."
+            "Backup set to restore if the location has backups of several clusters or clones. Requires --location."
         ),
         ClusterName = Value(
             "--cluster-name",
@@ -53,7 +57,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     );
 
     /// <summary>The options that select and decrypt a recovery point.</summary>
-    public static readonly IReadOnlyList<Option> Selection = [Location, At, Cluster, ClusterName, EncryptionKey];
+    public static readonly IReadOnlyList<Option> Selection = [Location, At, AsOf, Cluster, ClusterName, EncryptionKey];
 
     public static readonly IReadOnlyList<Option> Options = [.. Selection, Existing, DryRun];
 
@@ -75,7 +79,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             throw new ConfigurationException($"specify either {Cluster.Name} or {ClusterName.Name}, not both");
         if (parsed.GetValue(Existing) is not (null or "restore" or "fail"))
             throw new ConfigurationException($"{Existing.Name} must be restore or fail");
-        var target = TargetOf(parsed);
+        var target = WithAsOf(TargetOf(parsed), parsed);
         // A wrong time zone is the likely cause, and the latest state includes what the user wants to undo.
         if (target is RecoveryTarget.Time(var time) && time > DateTimeOffset.UtcNow.AddMinutes(1))
             parsed.InvocationConfiguration.Error.WriteLine(
@@ -97,7 +101,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         using var opened = location.Open();
         var plan = Plan(await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None));
         await new BackupReader(opened, key).CheckAsync(plan, CancellationToken.None);
-        return $"revision {plan.Until} of backup set {plan.Chain[0].Incarnation} can be restored";
+        return $"revision {plan.Until} of backup set {plan.BackupSet} can be restored";
     }
 
     /// <summary>Returns whether --existing-backups lets the member start empty.</summary>
@@ -158,7 +162,10 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         }
         catch (BackupException e) when (e.BackupId is { } damaged)
         {
-            var cluster = content.Backups.Where(backup => backup.DirectoryPath == plan.Chain[0].DirectoryPath).ToList();
+            var cluster = BackupSet
+                .FindAll(content)
+                .First(set => set.Id == plan.BackupSet && set.Backups.Contains(plan.Chain[0]))
+                .Backups;
             var fallback = await FallbackPlan.FindAsync(
                 plan,
                 damaged,
@@ -167,7 +174,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
                 scratch,
                 CancellationToken.None
             );
-            var name = cluster.Count == content.Backups.Count ? null : plan.Chain[0].Incarnation;
+            var name = cluster.Count == content.Backups.Count ? null : plan.BackupSet;
             throw new BackupException(e.Failure, e.Message + DescribeFallback(fallback, name), e);
         }
     }
@@ -180,12 +187,39 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     {
         if (fallback is null)
             return "; no earlier recovery point is available";
-        var end = fallback.Chain[^1];
+        var state = fallback.State;
         // A revision is ambiguous if the location contains backups of several clusters.
         var clusterOption = cluster is null ? "" : $" --backup-set {cluster}";
-        return $"; the latest intact recovery point is {(fallback.Until == end.To ? "at" : "before")}"
-            + $" {end.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with --at {fallback.Until}"
+        return $"; the latest intact recovery point is {(fallback.Until == state.Revision ? "at" : "before")}"
+            + $" {state.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with {fallback.PointFlags}"
             + clusterOption;
+    }
+
+    static RecoveryTarget WithAsOf(RecoveryTarget target, ParseResult parsed)
+    {
+        if (target is not RecoveryTarget.Revision revision)
+            return parsed.IsSpecified(AsOf)
+                ? throw new ConfigurationException($"{AsOf.Name} requires a revision in {At.Name}")
+                : target;
+        return UserInput.ReadPointInTime(parsed, AsOf) switch
+        {
+            null => target,
+            { HasTimeMs: true } point => revision with { AsOf = DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs) },
+            _ => throw new ConfigurationException($"{AsOf.Name} must be a time, such as 2026-11-27T20:34:00Z"),
+        };
+    }
+
+    static Option<string> AsOfOption()
+    {
+        var option = Value(
+            "--as-of",
+            "TIME",
+            "With a revision in --at, restore the last leases, users and roles that it had by this time, instead of"
+                + $" its first ones. Defaults to {AsOfVariable}. Requires --location."
+        );
+        if (Environment.GetEnvironmentVariable(AsOfVariable) is { Length: > 0 } time)
+            option.DefaultValueFactory = _ => time;
+        return option;
     }
 
     static RecoveryTarget TargetOf(ParseResult parsed) =>

@@ -161,5 +161,5 @@ static class SnapshotCommand
     /// members are restored, and all members must start from identical state.
     /// </summary>
     static string HintForOtherMembers(RecoveryPlan plan) =>
-        $"\nrestore the other members with --at {plan.Until} --backup-set" + $" {plan.Chain[0].Incarnation}";
+        $"\nrestore the other members with {plan.PointFlags} --backup-set {plan.BackupSet}";
 }

@@ -73,7 +73,14 @@ static class SnapshotReport
 
     public static string Describe(RecoveryPlan plan) =>
         $"applied full backup {plan.Chain[0].Id} and {plan.Chain.Count - 1} incremental backups; the recovery point is"
-        + $" {DescribePoint(plan)}";
+        + $" {DescribePoint(plan)}"
+        + (
+            plan.IsExact
+                ? ""
+                : $"\nleases, users and roles are from {Format(plan.State.Time)} (revision {plan.State.Revision})"
+        );
+
+    static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
 
     static string DescribePoint(RecoveryPlan plan)
     {
@@ -84,8 +91,6 @@ static class SnapshotReport
             : point.LagMs is null ? Format(point.Time)
             : $"{Format(point.Time)}; the standby or shadow may have lacked the writes since"
                 + $" {Format(point.CompleteTime)}";
-
-        static string Format(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
     }
 
     /// <summary>Returns the number of restored tenants, and a line for each kind that needs attention.</summary>
@@ -158,6 +163,8 @@ static class SnapshotReport
                 restored.RolledBackTenants,
                 restored.FencedTenants
             );
+        if (plan is not null)
+            (json["stateTime"], json["stateRevision"]) = (plan.State.Time, plan.State.Revision);
         if (plan is not null)
             (json["backup"], json["incrementals"], json["backupTime"]) = (
                 plan.Chain[0].Id,
