@@ -72,7 +72,7 @@ public sealed class SiteUpgradeTests
         member.Program = Binaries.Store;
         await site.StartAsync([member]);
         site.Member = member;
-        await Wait.UntilAsync(async () => await site.ProbeAsync("/readyz") == "200 ok\n");
+        await site.UntilProbeAsync("/readyz", "200 ok");
     }
 
     static async Task AssertServesAndReplicatesAsync(LoopbackSite primary, LoopbackSite standby)

@@ -123,7 +123,7 @@ public sealed class SiteRestartTests
         foreach (var member in a.Cluster.Members)
         {
             a.Member = member;
-            await Wait.UntilAsync(async () => (await a.ProbeAsync()).Contains("\"primary\""));
+            await a.UntilProbeAsync("/primary", "\"primary\"");
         }
         a.Member = a.Cluster[0];
         Assert.Single((await a.StatusAsync()).Epochs);

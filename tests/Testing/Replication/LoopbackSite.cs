@@ -122,6 +122,14 @@ public sealed class LoopbackSite : IAsyncDisposable
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
 
+    /// <summary>Waits for a response that contains a text. A member binds its port before it responds.</summary>
+    public Task UntilProbeAsync(string path, string text) =>
+        Wait.ForAsync(
+            () => ProbeAsync(path),
+            response => response.Contains(text, StringComparison.Ordinal),
+            isTransient: failure => failure is HttpRequestException or TaskCanceledException
+        );
+
     public Task<double> MetricAsync(string series) => Member.MetricAsync($"storecluster_replication_{series}");
 
     public async ValueTask DisposeAsync()
