@@ -1,7 +1,9 @@
 using Grpc.Core;
 using Store.Node.Loop;
+using Store.Node.Memory;
 using Store.Protocol.Tenants;
 using Store.State.Keyspaces;
+using Store.State.Quotas;
 using Store.Telemetry.Logging;
 
 namespace Store.Api.Tenants;
@@ -46,7 +48,32 @@ public sealed class TenantCapacity(INode node, ApiOptions options)
                 $"the snapshot has {import.Leases} leases, but the tenant's limit is {limits.MaxLeases}; raise it with"
                     + $" 'store tenant update'"
             )
-            : CheckCluster(bytes - view.UsageOf(tenant.Id).Bytes, import.LargestBytes);
+            : CheckCluster(bytes - view.UsageOf(tenant.Id).Bytes, import.LargestBytes) ?? CheckMemory(import, tenant);
+    }
+
+    /// <param name="growthBytes">The memory of the keys that the operation adds.</param>
+    public Status? CheckMemoryGrowth(long growthBytes)
+    {
+        var view = node.View;
+        var needed = view.ResidentBytes - view.HistoryBytes + growthBytes;
+        return growthBytes > 0 && needed >= StatePressure.MaxEntriesBytes(view.Limits.StateBytes)
+            ? Exhausted($"the restored keys do not fit into the cluster's memory; {MemoryBudget.AdviceFor(needed)}")
+            : null;
+    }
+
+    Status? CheckMemory(TenantImportStart import, Tenant tenant)
+    {
+        var view = node.View;
+        var own = KeyspaceUsage.ResidentBytesOf(import, tenant.IsRoleTenant);
+        var allowance = view.MemoryAllowanceOf(tenant);
+        if (own <= allowance)
+            return null;
+        var others = view.ResidentBytes - view.HistoryBytes - view.UsageOf(tenant.Id).ResidentBytes;
+        var advice = MemoryBudget.AdviceFor(SharedCapacity.MemoryNeededFor(own, others, view.Auth.Tenants));
+        return Exhausted(
+            $"the snapshot's keys need {ByteSize.Format(own)} of memory, but the tenant's allowance is"
+                + $" {ByteSize.Format(allowance)}; {advice}"
+        );
     }
 
     static Status Exhausted(string message) => new(StatusCode.ResourceExhausted, message);

@@ -43,6 +43,8 @@ public sealed class TenantRestoreHandler(INode node, TenantService tenants, Tena
         var planner = await PlanAsync(tenant, request.To, call);
         if (capacity.CheckCluster(planner.GrowthBytes, planner.LargestBytes) is { } exceeded)
             return exceeded;
+        if (capacity.CheckMemoryGrowth(planner.GrowthMemoryBytes) is { } tooLarge)
+            return tooLarge;
         var result = request.DryRun ? current : await BeginAsync(request, planner.Totals.To, call);
         (result.Message as TenantResponse)?.Plan = planner.Totals;
         return result;

@@ -81,6 +81,11 @@ public sealed class ImportedBackend
             Leases = leases.Count,
             Bytes = live.Values.Sum(key => (long)key.Bytes),
             LargestBytes = live.Values.Select(key => key.Bytes).DefaultIfEmpty().Max(),
+            MemoryBytes = ResidentCost.Total(
+                live.Sum(key => ResidentCost.ForLiveKey(key.Key.Length, key.Value.Lease)),
+                leases.Count,
+                authBytes: 0
+            ),
         };
 
     void Add(RowId id, bool tombstone, in KeyValueFields fields)

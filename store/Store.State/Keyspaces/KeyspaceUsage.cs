@@ -39,6 +39,10 @@ public readonly record struct KeyspaceUsage(
         + import.Keys * SpaceUsage.CostOf(isRoleTenant ? 0 : Keyspace.PrefixBytes, 0)
         + import.Leases * LeaseTable.Cost;
 
+    /// <summary>Returns the <see cref="ResidentBytes"/> of a tenant that has only the content of an import.</summary>
+    public static long ResidentBytesOf(Protocol.Tenants.TenantImportStart import, bool isRoleTenant) =>
+        import.MemoryBytes + import.Keys * (isRoleTenant ? 0 : Keyspace.PrefixBytes);
+
     /// <summary>Adds or subtracts a live key.</summary>
     internal KeyspaceUsage Count(int sign, int keyBytes, in KeyChange change) =>
         this with

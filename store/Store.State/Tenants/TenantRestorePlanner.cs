@@ -29,6 +29,9 @@ public sealed class TenantRestorePlanner(Tenant tenant, KeyspaceUsage usage, IRe
     /// <summary>An upper bound for the bytes by which the tenant grows at any time during the restore.</summary>
     public long GrowthBytes { get; private set; }
 
+    /// <summary>The memory of the keys that the restore recreates.</summary>
+    public long GrowthMemoryBytes { get; private set; }
+
     /// <summary>The size of the largest key, together with its value, that the restore writes.</summary>
     public long LargestBytes { get; private set; }
 
@@ -77,7 +80,10 @@ public sealed class TenantRestorePlanner(Tenant tenant, KeyspaceUsage usage, IRe
             return current is not null;
         }
         if (current is null)
+        {
             Totals.Recreated++;
+            GrowthMemoryBytes += ResidentCost.ForLiveKey(old.Key.Length, old.Lease);
+        }
         else
             Totals.Changed++;
         LargestBytes = Math.Max(LargestBytes, tenant.Keyspace.ToClient(old.Key).Length + old.Value.Length);

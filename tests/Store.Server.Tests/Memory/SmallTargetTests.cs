@@ -33,8 +33,7 @@ public sealed class SmallTargetTests
     {
         await using var source = await MemberProcess.StartSingleAsync(LargeBudget);
         await WriteAsync(new(source.Channel), AboveLimit);
-        var file = Path.Combine(source.DirectoryPath, "snapshot.db");
-        Shell.Run(Binaries.Etcdctl, $"--endpoints={source.Endpoint}", "snapshot", "save", file).Succeeded();
+        var file = SaveSnapshot(source);
         await using var store = LoopbackCluster.Create(Product.Store, 1);
         string[] restore =
         [
@@ -75,8 +74,7 @@ public sealed class SmallTargetTests
         await using var source = await TenantCluster.StartAsync(1, tls: false, Token, LargeBudget);
         await using var target = await TenantCluster.StartAsync(1, tls: false, Token, SmallBudget);
         var shop = await source.CreateTenantAsync("shop");
-        for (var part = 0; part < 60; part++)
-            await WriteAsync(shop.Kv, $"{part}/", count: 120, keyBytes: 1_000);
+        await ExceedSmallAllowanceAsync(shop.Kv);
         var links = new ReplicationServiceClient(target.Root.Invoker);
         var follow = new FollowRequest { Tenant = "shop", Source = source.AsSource("shop") };
         await links.FollowAsync(follow, cancellationToken: Token);
@@ -85,6 +83,36 @@ public sealed class SmallTargetTests
 
         Assert.NotEqual(SmallBudget, BudgetIn(failure.Message));
         await shop.PutAsync("after");
+    }
+
+    [Fact]
+    public async Task An_import_that_does_not_fit_leaves_the_keys_of_the_tenant()
+    {
+        await using var source = await MemberProcess.StartSingleAsync(SmallBudget);
+        await ExceedSmallAllowanceAsync(new(source.Channel));
+        await using var target = await TenantCluster.StartAsync(1, tls: false, Token, SmallBudget);
+        var shop = await target.CreateTenantAsync("shop");
+        await shop.PutAsync("precious", "value");
+        string[] import = ["tenant", "import", "shop", SaveSnapshot(source), "--replace", "--yes"];
+
+        var result = await Commands.RunAsync(Binaries.Store, [.. import, .. target.Root.Flags], input: null, Token);
+
+        Assert.NotEqual(SmallBudget, BudgetIn(result.Error));
+        Assert.Equal("value", await shop.GetAsync("precious"));
+    }
+
+    /// <summary>Writes keys that take 7 MiB, which is within the state limit but more than a tenant gets.</summary>
+    static async Task ExceedSmallAllowanceAsync(KV.KVClient kv)
+    {
+        for (var part = 0; part < 60; part++)
+            await WriteAsync(kv, $"{part}/", count: 120, keyBytes: 1_000);
+    }
+
+    static string SaveSnapshot(MemberProcess member)
+    {
+        var file = Path.Combine(member.DirectoryPath, "snapshot.db");
+        Shell.Run(Binaries.Etcdctl, $"--endpoints={member.Endpoint}", "snapshot", "save", file).Succeeded();
+        return file;
     }
 
     /// <summary>
