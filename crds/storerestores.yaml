@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "0235a8ca8fa742f4"
+    storecluster.io/schema-hash: "274a3f7a4c28a3f1"
 spec:
   group: storecluster.io
   names:
@@ -729,6 +729,11 @@ spec:
                       description: The revision to restore, such as 120000.
                       minimum: 1
                       maximum: 9000000000000000000
+                    asOf:
+                      type: string
+                      description: "With 'revision', restores the last leases, users and roles that the revision had by this time, instead of its first ones. For the backup in backupRef, it is that backup's time. Example: 2026-11-27T20:34:00Z."
+                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
+                      maxLength: 33
                   description: The resolved backup location and recovery point.
                 tenant:
                   type: object

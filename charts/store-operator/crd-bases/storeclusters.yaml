@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "3f3d793720b7f326"
+    storecluster.io/schema-hash: "2f5e357039aabdad"
 spec:
   group: storecluster.io
   names:
@@ -607,6 +607,16 @@ spec:
                           description: The revision to restore, such as 120000.
                           minimum: 1
                           maximum: 9000000000000000000
+                        asOf:
+                          type: string
+                          description: "With 'revision', restores the last leases, users and roles that the revision had by this time, instead of its first ones. For the backup in backupRef, it is that backup's time. Example: 2026-11-27T20:34:00Z."
+                          pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
+                              message: "must have a valid format, such as 2026-11-27T20:34:00Z"
+                            - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                              message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
+                          maxLength: 33
                       x-kubernetes-validations:
                         - rule: "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1"
                           message: a restore must set exactly one of 'backupRef', 'from' and 'snapshot'
@@ -5585,6 +5595,12 @@ spec:
                     backupSetID:
                       type: string
                       description: Identifies this cluster's backups at the location. Use it as backupSetID in a restore.
+                    cloneBackupSetIDs:
+                      type: array
+                      items:
+                        type: string
+                      description: The backup sets of copies of this cluster that use the same location. A restore from that location must then name a backup set; a StoreRestore of this cluster does so by default.
+                      x-kubernetes-list-type: atomic
                     publicKey:
                       type: string
                       description: "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER | sha256sum'. Absent if a symmetric key is used."
@@ -5608,6 +5624,32 @@ spec:
                         required:
                           - from
                       description: Recovery points that precede recoverableFrom, oldest first. At most the latest 100 are listed.
+                      x-kubernetes-list-type: atomic
+                    holes:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            type: string
+                            format: date-time
+                            description: The last recovery point before the hole.
+                          until:
+                            type: string
+                            format: date-time
+                            description: The first recovery point after the hole.
+                          firstRevision:
+                            type: integer
+                            format: int64
+                            description: The first revision in the hole. Absent if no revision is missing.
+                          lastRevision:
+                            type: integer
+                            format: int64
+                            description: The last revision in the hole. Absent if no revision is missing.
+                        required:
+                          - from
+                          - until
+                      description: Periods before recoverableFrom whose backups are damaged or were never taken, oldest first.
                       x-kubernetes-list-type: atomic
                     recoverableUntil:
                       type: string
