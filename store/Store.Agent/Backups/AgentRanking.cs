@@ -15,7 +15,10 @@ public static class AgentRanking
     /// </summary>
     public static readonly TimeSpan TakeoverDelay = TimeSpan.FromSeconds(15);
 
-    /// <summary>The takeover delay for full backups, which take longer to appear at the backup target.</summary>
+    /// <summary>
+    /// The takeover delay for full backups, which take longer to appear at the backup target. It does not apply to one
+    /// that replaces a history, because no write is backed up until that one starts.
+    /// </summary>
     public static readonly TimeSpan FullTakeoverDelay = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns the IDs of the members whose agents can take backups, in rank order.</summary>
@@ -50,5 +53,5 @@ public static class AgentRanking
     /// <param name="overdueFor">How long the backup has been due, or <c>null</c> if no backup is due.</param>
     public static bool ShouldTakeBackup(int? rank, TimeSpan? overdueFor, NextBackup next) =>
         rank is { } place
-        && (place == 0 || overdueFor >= place * (next is NextBackup.Full ? FullTakeoverDelay : TakeoverDelay));
+        && (place == 0 || overdueFor >= place * (next is NextBackup.Full { StartsHistory: false } ? FullTakeoverDelay : TakeoverDelay));
 }

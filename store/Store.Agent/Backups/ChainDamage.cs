@@ -1,5 +1,6 @@
 using Store.Agent.Catalog;
 using Store.Agent.Format;
+using Store.Agent.Members;
 using Store.Agent.Verification;
 
 namespace Store.Agent.Backups;
@@ -7,6 +8,21 @@ namespace Store.Agent.Backups;
 /// <summary>Determines whether the backups of a history must not be extended.</summary>
 static class ChainDamage
 {
+    /// <summary>Returns the backup that is due if the member has no history, or only a damaged one.</summary>
+    public static NextBackup.Full? NewHistory(
+        CatalogContent content,
+        Lineage lineage,
+        MemberStatus member,
+        VerificationResult? verification
+    )
+    {
+        var reason =
+            lineage.History is null && content.All.Any(backup => backup.IsFull)
+                ? "the member's revision history does not continue from the last backup"
+                : Find(lineage.Current(content), member.Revision, verification);
+        return reason is null ? null : new(reason) { StartsHistory = true };
+    }
+
     /// <summary>Describes damage in or after the latest full backup, or returns <c>null</c> if there is none.</summary>
     /// <param name="history">The backups of the member's history.</param>
     /// <param name="revision">The member's revision.</param>

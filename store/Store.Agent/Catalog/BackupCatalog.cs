@@ -356,7 +356,7 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         List<(Manifest, int)> defects = [];
         foreach (var (name, (manifest, _)) in manifests)
         {
-            if (sizes.ContainsKey(name) && FindDefect(manifest, sizes) is var (part, defect))
+            if (sizes.ContainsKey(name) && DamagedParts.FindIncomplete(manifest, sizes) is var (part, defect))
             {
                 incomplete[name] = new(BackupFailure.Damaged, $"{name}: {defect}; the backup is unusable")
                 {
@@ -368,24 +368,6 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
                 incomplete.TryRemove(name, out _);
         }
         return (objects, defects);
-    }
-
-    /// <summary>
-    /// Checks the existence and size of a backup's parts against a listing. The content of the parts is checked
-    /// separately: after the upload, during restore verification and during a restore.
-    /// </summary>
-    static (int Part, string Defect)? FindDefect(Manifest manifest, Dictionary<string, long> sizes)
-    {
-        for (var number = 0; number < manifest.Parts.Length; number++)
-        {
-            var part = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
-            var expected = manifest.Parts[number].StoredBytes;
-            if (!sizes.TryGetValue(part, out var size))
-                return (number, $"the object {part} is missing");
-            if (size != expected)
-                return (number, $"the object {part} has {size} bytes instead of {expected}");
-        }
-        return null;
     }
 
     /// <summary>

@@ -56,7 +56,9 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
             .Select(chain => new RecoveryPlan(chain, until))
             .FirstOrDefault();
 
-    /// <summary>Returns the states at a revision, or else the next state if the backup has that revision's keys.</summary>
+    /// <summary>
+    /// Returns the states at a revision, or else the next state if the backup has that revision's keys.
+    /// </summary>
     static IEnumerable<RecoveryPoint> StatesFor(Manifest backup, long revision, DateTimeOffset? asOf)
     {
         if (revision < backup.From || revision > backup.To)
@@ -92,7 +94,9 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
             .FirstOrDefault();
     }
 
-    /// <summary>Adds the backup that reaches furthest without a gap, until there is none or a revision is reached.</summary>
+    /// <summary>
+    /// Adds the backup that reaches furthest without a gap, until there is none or a revision is reached.
+    /// </summary>
     /// <param name="steps">The candidates, newest first.</param>
     static List<Manifest> Extend(Manifest full, IEnumerable<Manifest> steps, long until)
     {

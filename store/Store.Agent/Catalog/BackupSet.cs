@@ -26,7 +26,9 @@ public sealed record BackupSet(CatalogContent Content)
     /// <summary>The IDs that the set has had, or would have had next to a clone.</summary>
     IReadOnlyList<string> HistoryIds { get; init; } = [];
 
-    /// <summary>Returns whether a value of --backup-set matches. A cluster ID or incarnation can match several sets.</summary>
+    /// <summary>
+    /// Returns whether a value of --backup-set matches. A cluster ID or incarnation can match several sets.
+    /// </summary>
     public bool Matches(string id) =>
         id == Backups[0].ClusterId || id == Incarnation || id == Backups[0].DirectoryPath || HistoryIds.Contains(id);
 
@@ -51,7 +53,9 @@ public sealed record BackupSet(CatalogContent Content)
                 .OrderByDescending(set => set.Backups.Max(backup => backup.Time)),
         ];
 
-    /// <summary>Keeps the errors of all clusters, because a restore must not overlook a newer one that is damaged.</summary>
+    /// <summary>
+    /// Keeps the errors of all clusters, because a restore must not overlook a newer one that is damaged.
+    /// </summary>
     static CatalogContent In(CatalogContent content, string directory) =>
         content.Where(backup => backup.DirectoryPath == directory) with
         {

@@ -18,7 +18,9 @@ public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyLi
     /// <summary>The usable and the damaged backups.</summary>
     public IEnumerable<Manifest> All => Backups.Concat(Damaged);
 
-    /// <summary>Selects backups. An error remains if its manifest cannot be read, and so may belong to any of them.</summary>
+    /// <summary>
+    /// Selects backups. An error remains if its manifest cannot be read, and so may belong to any of them.
+    /// </summary>
     public CatalogContent Where(Func<Manifest, bool> predicate)
     {
         var omitted = Damaged.Where(backup => !predicate(backup)).Select(BackupName.ForManifest).ToHashSet();

@@ -11,7 +11,9 @@ sealed class CleanupScope
     /// </summary>
     static readonly TimeSpan ClaimPeriod = TimeSpan.FromDays(7 * RetentionPolicy.Default.Weekly);
 
-    /// <summary>How long the agent of another history has to notice a new history, and to record it as a clone.</summary>
+    /// <summary>
+    /// How long the agent of another history has to notice a new history, and to record it as a clone.
+    /// </summary>
     static readonly TimeSpan NoticePeriod = TimeSpan.FromMinutes(10);
 
     readonly Lineage lineage;

@@ -65,6 +65,24 @@ sealed class DamagedParts(IBackupTarget target)
         return damaged;
     }
 
+    /// <summary>
+    /// Checks the existence and size of a backup's parts against a listing. The content of the parts is checked
+    /// separately: after the upload, during restore verification and during a restore.
+    /// </summary>
+    public static (int Part, string Defect)? FindIncomplete(Manifest manifest, Dictionary<string, long> sizes)
+    {
+        for (var number = 0; number < manifest.Parts.Length; number++)
+        {
+            var part = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
+            var expected = manifest.Parts[number].StoredBytes;
+            if (!sizes.TryGetValue(part, out var size))
+                return (number, $"the object {part} is missing");
+            if (size != expected)
+                return (number, $"the object {part} has {size} bytes instead of {expected}");
+        }
+        return null;
+    }
+
     async Task<BackupException?> CheckAsync(Manifest backup, int part, CancellationToken cancellationToken)
     {
         try

@@ -41,7 +41,9 @@ sealed class Histories
 
     public IEnumerable<Manifest> this[string history] => backups[history];
 
-    /// <summary>Returns the value with which a restore selects a history. It has the format of an incarnation.</summary>
+    /// <summary>
+    /// Returns the value with which a restore selects a history. It has the format of an incarnation.
+    /// </summary>
     public static string SetIdOf(string history) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(history)).AsSpan(0, sizeof(ulong)));
 

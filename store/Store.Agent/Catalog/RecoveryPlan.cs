@@ -96,7 +96,7 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         Histories(backups).Select(history => history.Covering(since, until)).FirstOrDefault(plan => plan is not null);
 
     /// <summary>
-    /// Returns the plan for the latest state that is not later than this plan's, and does not depend on a damaged backup.
+    /// Returns the plan for the latest state up to this plan's that does not depend on a damaged backup.
     /// </summary>
     /// <param name="backups">All backups of the cluster, including the damaged backups.</param>
     public RecoveryPlan? FindFallback(IReadOnlyCollection<Manifest> damaged, IReadOnlyCollection<Manifest> backups) =>

@@ -12,7 +12,9 @@ public closed record RecoveryTarget
     /// </summary>
     public sealed record Time(DateTimeOffset At) : RecoveryTarget;
 
-    /// <summary>The keys of a revision, with the leases, users, roles and tenants of the first backup that has it.</summary>
+    /// <summary>
+    /// The keys of a revision, with the leases, users, roles and tenants of the first backup that has it.
+    /// </summary>
     public sealed record Revision(long At) : RecoveryTarget
     {
         /// <summary>Selects the last backup of the revision that was taken by this time, if there is one.</summary>

@@ -92,7 +92,9 @@ static class ManifestSerializer
 /// <summary>The part of a manifest that is the same at every level.</summary>
 sealed record ManifestLevel(uint FeatureLevel);
 
-/// <summary>Writes the recovery points without indentation, because they make up most of a location's manifests.</summary>
+/// <summary>
+/// Writes the recovery points without indentation, because they make up most of a location's manifests.
+/// </summary>
 sealed class CompactPointsConverter : JsonConverter<ImmutableArray<RecoveryPoint>>
 {
     public override ImmutableArray<RecoveryPoint> Read(

@@ -136,7 +136,8 @@ sealed class BackupLoop(
         state.Observe(member, content, lineage, now);
         LogClones();
         var next = Decide(content, lineage, draft, member, now);
-        var newest = lineage.End;
+        // The first full backup of a history takes long to appear, but the incremental backups on it show progress.
+        var newest = lineage.Past(content).Backups.MaxBy(backup => (backup.Sequence, backup.Position));
         due =
             next is NextBackup.Nothing ? null
             : due is { } since && since.Newest == newest?.Id ? since
@@ -153,9 +154,9 @@ sealed class BackupLoop(
             cachedCatalog = null;
             return await RunOnceAsync(stopping);
         }
-        // A listing that overlaps with a merge can lack both the merged backup and its sources, which looks like damage.
+        // A listing that overlaps with a merge can lack the merged backup and its sources, which looks like damage.
         var isConfirmed = wasDamaged;
-        wasDamaged = next is NextBackup.Full { StartsHistory: true };
+        wasDamaged = next is NextBackup.Full { StartsHistory: true } && lineage.End is not null;
         if (wasDamaged && !isConfirmed)
             return false;
         if (next is NextBackup.Full fullDue)
@@ -216,20 +217,16 @@ sealed class BackupLoop(
 
     NextBackup Decide(CatalogContent content, Lineage lineage, Manifest? draft, MemberStatus member, DateTimeOffset now)
     {
-        var history = lineage.Current(content);
         var hasFullFailed = Uptime < nextFull;
-        var isFullInProgress = full is not null || hasFullFailed;
-        if (lineage.History is null && content.All.Any(backup => backup.IsFull) && !isFullInProgress)
-            return new NextBackup.Full("the member's revision history does not continue from the last backup");
         // If no full backup succeeds, incremental backups continue from the last intact one.
-        if (!hasFullFailed && ChainDamage.Find(history, member.Revision, state.Status.LastVerification) is { } damage)
-            return isFullInProgress ? new NextBackup.Nothing() : new NextBackup.Full(damage) { StartsHistory = true };
+        if (!hasFullFailed && ChainDamage.NewHistory(content, lineage, member, state.Status.LastVerification) is { } start)
+            return full is null ? start : new NextBackup.Nothing();
         return NextBackup.Decide(
-            history.Backups,
+            lineage.Current(content).Backups,
             member,
             options.Schedule,
             now,
-            isFullInProgress,
+            isFullInProgress: full is not null || hasFullFailed,
             draft?.History == lineage.History ? draft : null,
             state.FullBackupRequest,
             services.KeyId,

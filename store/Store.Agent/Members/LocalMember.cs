@@ -80,7 +80,9 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
             cancellationToken
         );
 
-    /// <summary>Returns a header with the checksum of a revision, or <c>null</c> if the member lacks that revision.</summary>
+    /// <summary>
+    /// Returns a header with the checksum of a revision, or <c>null</c> if the member lacks that revision.
+    /// </summary>
     public async Task<CopyHeader?> ChecksumAsync(long revision, CancellationToken cancellationToken)
     {
         using var copy = await CopyAsync(new() { AfterRevision = revision, HeaderOnly = true }, cancellationToken);

@@ -23,7 +23,9 @@ public readonly record struct MemberStatus(
     /// <summary>The restore with which the incarnation began, or <c>null</c>.</summary>
     public Protocol.Backup.RestoreOrigin? Origin { get; init; }
 
-    /// <summary>The cluster's recoveries with --force-new-cluster, or <c>null</c> if the member does not report them.</summary>
+    /// <summary>
+    /// The cluster's recoveries with --force-new-cluster, or <c>null</c> if the member does not report them.
+    /// </summary>
     public Protocol.Backup.Recoveries? Recoveries { get; init; }
 
     /// <inheritdoc cref="Manifest.Recovery"/>
