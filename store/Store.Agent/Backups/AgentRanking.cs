@@ -53,5 +53,9 @@ public static class AgentRanking
     /// <param name="overdueFor">How long the backup has been due, or <c>null</c> if no backup is due.</param>
     public static bool ShouldTakeBackup(int? rank, TimeSpan? overdueFor, NextBackup next) =>
         rank is { } place
-        && (place == 0 || overdueFor >= place * (next is NextBackup.Full { StartsHistory: false } ? FullTakeoverDelay : TakeoverDelay));
+        && (
+            place == 0
+            || overdueFor
+                >= place * (next is NextBackup.Full { StartsHistory: false } ? FullTakeoverDelay : TakeoverDelay)
+        );
 }

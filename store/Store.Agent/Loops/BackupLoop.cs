@@ -219,7 +219,10 @@ sealed class BackupLoop(
     {
         var hasFullFailed = Uptime < nextFull;
         // If no full backup succeeds, incremental backups continue from the last intact one.
-        if (!hasFullFailed && ChainDamage.NewHistory(content, lineage, member, state.Status.LastVerification) is { } start)
+        if (
+            !hasFullFailed
+            && ChainDamage.NewHistory(content, lineage, member, state.Status.LastVerification) is { } start
+        )
             return full is null ? start : new NextBackup.Nothing();
         return NextBackup.Decide(
             lineage.Current(content).Backups,

@@ -175,7 +175,13 @@ public sealed class NextBackupTests
         Assert.False(AgentRanking.ShouldTakeBackup(1, AgentRanking.TakeoverDelay / 2, incremental));
         Assert.True(AgentRanking.ShouldTakeBackup(1, AgentRanking.TakeoverDelay, incremental));
         Assert.False(AgentRanking.ShouldTakeBackup(1, AgentRanking.TakeoverDelay, new NextBackup.Full("")));
-        Assert.True(AgentRanking.ShouldTakeBackup(1, AgentRanking.TakeoverDelay, new NextBackup.Full("") { StartsHistory = true }));
+        Assert.True(
+            AgentRanking.ShouldTakeBackup(
+                1,
+                AgentRanking.TakeoverDelay,
+                new NextBackup.Full("") { StartsHistory = true }
+            )
+        );
         Assert.False(AgentRanking.ShouldTakeBackup(2, AgentRanking.TakeoverDelay, incremental));
         Assert.False(AgentRanking.ShouldTakeBackup(null, 100 * AgentRanking.TakeoverDelay, incremental));
     }
