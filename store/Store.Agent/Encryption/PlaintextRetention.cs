@@ -28,7 +28,7 @@ sealed class PlaintextRetention(IBackupTarget target)
             || !content.Backups.Any(backup => backup is { IsFull: true, KeyId: not null })
         )
             return [];
-        var unencrypted = (await plaintext.ReadAsync(directory, cancellationToken)).Backups;
+        var unencrypted = (await plaintext.ReadAsync(directory, cancellationToken)).All.ToList();
         return Expired(unencrypted, content.Backups, policy, fullInterval);
     }
 
