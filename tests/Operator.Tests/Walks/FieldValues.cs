@@ -54,6 +54,7 @@ static class FieldValues
         "rack",
         "https://files.example/etcd.db",
         "https://files.example/old/etcd.db",
+        "wait-00c0ffee00c0ffee",
     ];
 
     static readonly string[] Quantities = ["1Gi", "500m", "200Mi", "9Gi", "1e3", "16Gi"];
