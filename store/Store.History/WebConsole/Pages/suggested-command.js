@@ -1,7 +1,10 @@
-import { html } from './libraries.js';
+import { html as untypedHtml } from './libraries.js';
 import { syntax, userName } from './api.js';
 import { Command, Failure, Loading } from './parts.js';
 import { useQuery } from './query.js';
+
+/** @type {(strings: TemplateStringsArray, ...values: unknown[]) => unknown} */
+const html = untypedHtml;
 
 /**
  * Shows a command for the cluster, user and keyspace of this page. The code of the command line builds it.
