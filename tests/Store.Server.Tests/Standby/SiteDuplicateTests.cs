@@ -34,7 +34,7 @@ public sealed class SiteDuplicateTests
         var copy = await PrepareDuplicateAsync(sites, of: a);
         await copy.StartAsync("--site-startup-timeout=0s");
         await copy.Root.PutAsync("stray");
-        await copy.UntilProblemAsync(ProblemReason.SourceNotReady);
+        await copy.UntilProblemAsync(ProblemReason.SourceUnreachable);
 
         await a.StartAsync();
 
