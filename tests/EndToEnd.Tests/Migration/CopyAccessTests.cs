@@ -31,7 +31,7 @@ public sealed class CopyAccessTests : IDisposable
             await Other.ReadAsync(url),
             await Other.EtcdctlAsync(url, "snapshot", "save", Path.Combine(shadow.Etcd.DirectoryPath, "copy.db")),
             await Other.EtcdctlAsync(url, "member", "add", "new", "--learner", $"--peer-urls={shadow.Etcd[0].PeerUrl}"),
-            await Other.RunAsync(Binaries.Store, "show", "first", $"--endpoints={url}"),
+            await Other.RunAsync(Binaries.Store, "show", "first", "--at=2", $"--endpoints={url}"),
             await Other.RunAsync(Binaries.Store, "standby", "promote", $"--endpoints={url}"),
             await Other.RunAsync("curl", Fetch($"{url}/v3/kv/range", "--data", range)),
             await Other.RunAsync("curl", Fetch($"{url}/debug/vars")),
@@ -66,7 +66,10 @@ public sealed class CopyAccessTests : IDisposable
         await agent.WaitUntilBackedUpAsync(await shadow.PutAsync("key", "value"));
 
         Assert.Contains("value", (await Etcdctl.RunAsync("3.5", socket, ["get", "key", "--consistency=s"])).Output);
-        Assert.Contains("value", Shell.Run(Binaries.Store, "show", "key", $"--endpoints={socket}").Succeeded().Output);
+        Assert.Contains(
+            "value",
+            Shell.Run(Binaries.Store, "show", "key", "--at=3", $"--endpoints={socket}").Succeeded().Output
+        );
         Shell.Run(Binaries.Store, "snapshot", "export", export, $"--location={agent.Location}").Succeeded();
         await agent.Process.StopAsync();
         string[] paths =

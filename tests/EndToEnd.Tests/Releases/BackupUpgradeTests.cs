@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
@@ -24,7 +25,7 @@ public sealed class BackupUpgradeTests
         member.Program = Binaries.PreviousStore;
         await shadow.StartAsync();
         var key = Path.Combine(member.DirectoryPath, "key");
-        await File.WriteAllTextAsync(key, new string('7', 64), Token);
+        await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), Token);
         await using var agent = CreateAgent(member, $"--encryption-key-file={key}");
         await InstallAsync(agent, Script(agent, AgentUser.CommandFor(Binaries.PreviousStore)));
         await BackedUpAsync(agent, await shadow.PutAsync("before"));

@@ -6,6 +6,7 @@ using Store.Agent.Loops;
 using Store.Agent.Startup;
 using Store.Cli.Connections;
 using Store.Cli.Options;
+using Store.Client;
 using Store.Node.Versioning;
 using Store.Protocol;
 using Store.Startup;
@@ -60,7 +61,7 @@ static class AgentCommand
         Endpoint = Value(
             "--endpoints",
             "URLS",
-            "Client URL of the agent's member. Specify only one.",
+            "Client URL of the agent's member, or unix:///PATH for a socket. Specify only one.",
             "http://127.0.0.1:2379"
         ),
         IncrementalInterval = Value(
@@ -203,7 +204,10 @@ static class AgentCommand
             ScratchDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
             MaxScratchBytes = parsed.GetNumber(ScratchLimit),
             // The variables in an administrator's shell would let the agent run as root, or against another member.
-            Member = ConnectionSettings.Read(FlagReader.WithoutVariables(parsed), parsed.GetUrl(Endpoint)!),
+            Member = ConnectionSettings.Read(
+                FlagReader.WithoutVariables(parsed),
+                MemberUrl(parsed.GetValue(Endpoint)!)
+            ),
             Schedule = new(Positive(FullInterval), Positive(IncrementalInterval)),
             Retention = new(
                 Count(PitrRetentionDays),
@@ -237,4 +241,9 @@ static class AgentCommand
                     $"{option.Name} must be at most 100000, not {parsed.GetNumber(option)}"
                 );
     }
+
+    static Uri MemberUrl(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && MemberOptions.IsUnixSocket(url)
+            ? url
+            : ParseUrl(Endpoint, text);
 }
