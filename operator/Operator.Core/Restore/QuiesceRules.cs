@@ -118,7 +118,7 @@ static class QuiesceRules
     static V1ObjectMeta? TemplateOf(MemberHealth member) => member.StatefulSet?.Spec.Template.Metadata;
 
     /// <summary>Renders the member as the status requires, without applying an update that is still pending.</summary>
-    static Step Render(Diagnosis diagnosis, MemberHealth member) =>
+    static Step.Apply Render(Diagnosis diagnosis, MemberHealth member) =>
         new Step.Apply(
             StagedTemplate.RenderCurrent(diagnosis, member, DesiredStatefulSet.BootstrapModeOf(diagnosis.View, member))
         );

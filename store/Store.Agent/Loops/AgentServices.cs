@@ -6,7 +6,6 @@ using Store.Agent.Members;
 using Store.Agent.Monitoring;
 using Store.Agent.Restore;
 using Store.Agent.Scratch;
-using Store.Agent.Targets;
 using Store.Agent.Verification;
 
 namespace Store.Agent.Loops;
@@ -18,7 +17,6 @@ sealed class AgentServices : IDisposable
 {
     static readonly TimeSpan KeyPollInterval = TimeSpan.FromSeconds(5);
 
-    readonly IBackupTarget target;
     readonly string? keyFile;
     readonly BackupKey? key;
     readonly TimeProvider time;
@@ -29,7 +27,7 @@ sealed class AgentServices : IDisposable
         keyFile = options.EncryptionKeyFile;
         key = keyFile is null ? null : BackupKey.ReadForWriting(keyFile);
         Encryption = new(options.Location.Open(), hasKey: key is not null, options.AllowsUnencrypted);
-        target = Encryption;
+        var target = Encryption;
         PlaintextRetention = new(target);
         Member = new(options.Member);
         Catalog = new(target, key);
@@ -44,7 +42,7 @@ sealed class AgentServices : IDisposable
         VerificationStore = new(target, key) { IsForeign = Lineages.IsForeign };
     }
 
-    public string Location => target.Location;
+    public string Location => Encryption.Location;
 
     public string? KeyId => key?.Id;
 
@@ -85,6 +83,6 @@ sealed class AgentServices : IDisposable
     public void Dispose()
     {
         Member.Dispose();
-        target.Dispose();
+        Encryption.Dispose();
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
 using Store.Cli.Options;
-using Store.Client;
 using static Store.Client.ShellWords;
 
 namespace Store.Cli.Suggestions;

@@ -69,5 +69,5 @@ static partial class TargetFlags
     static string WithoutCredentials(string urls) => UserInfo.Replace(urls, "");
 
     [GeneratedRegex("(?<=https?://)[^/,]*@", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
-    private static partial Regex UserInfo { get; }
+    static partial Regex UserInfo { get; }
 }

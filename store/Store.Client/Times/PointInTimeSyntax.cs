@@ -76,21 +76,21 @@ public static partial class PointInTimeSyntax
     }
 
     [GeneratedRegex(@"\A(?=[0-9.])((?<days>[0-9]{1,6})d)?(?<rest>[0-9.]+[a-zµμ]\S*?)?( ?ago)?\z", Options, 10_000)]
-    private static partial Regex Age { get; }
+    static partial Regex Age { get; }
 
     [GeneratedRegex(
         @"(?<=[0-9]) ?((?<unit>d)(ays?)?|(?<unit>h)(ours?)?|(?<unit>m)(in(ute)?s?)?|(?<unit>s)(ec(ond)?s?)?)( |\z)",
         Options,
         10_000
     )]
-    private static partial Regex SpelledUnit { get; }
+    static partial Regex SpelledUnit { get; }
 
     [GeneratedRegex(@"\s+", Options, 10_000)]
-    private static partial Regex Spaces { get; }
+    static partial Regex Spaces { get; }
 
     [GeneratedRegex(@"[\u2010-\u2013\u2212]", Options, 10_000)]
-    private static partial Regex Dashes { get; }
+    static partial Regex Dashes { get; }
 
     [GeneratedRegex(@"\p{Cf}", Options, 10_000)]
-    private static partial Regex Invisible { get; }
+    static partial Regex Invisible { get; }
 }

@@ -74,7 +74,7 @@ public static partial class SystemZone
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 10_000
     )]
-    private static partial Regex Rule { get; }
+    static partial Regex Rule { get; }
 
     /// <summary>The fields tm_gmtoff and tm_zone of struct tm, on 64-bit Linux and macOS.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 56)]

@@ -132,8 +132,8 @@ sealed partial class TimeText(GroupCollection parts)
         value >= min && value <= max ? value : throw new FormatException($"the {part} must be from {min} to {max}");
 
     [GeneratedRegex($@"\A({NumericForm}|{CompactForm}|{NamedForm}|{Clock}{Zone}|{UnixForm})\z", Options, 10_000)]
-    private static partial Regex Forms { get; }
+    static partial Regex Forms { get; }
 
     [GeneratedRegex(@"\A[0-9]{1,2}[-/.][0-9]{1,2}[-/.]([0-9]{2}|[0-9]{4})\b", Options, 10_000)]
-    private static partial Regex RegionalDate { get; }
+    static partial Regex RegionalDate { get; }
 }

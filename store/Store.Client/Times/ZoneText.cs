@@ -91,5 +91,5 @@ static partial class ZoneText
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
         matchTimeoutMilliseconds: 10_000
     )]
-    private static partial Regex Numeric { get; }
+    static partial Regex Numeric { get; }
 }

@@ -1,5 +1,4 @@
 using Operator.Api;
-using Operator.Core;
 using Operator.Core.Model;
 using Operator.Core.Replication;
 using Xunit;

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
