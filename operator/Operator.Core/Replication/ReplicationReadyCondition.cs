@@ -26,7 +26,7 @@ static class ReplicationReadyCondition
             return ConditionValue.False(ReplicationReasons.Diverged, DescribeDivergence(state));
         if (state.Role == StoreRole.Fenced)
             return ConditionValue.False(ReplicationReasons.Fenced, DescribeFence(state));
-        // A primary that can reach its sites also waits for a moment, but has no problem.
+        // A primary that can reach its sites also waits briefly, but has no problem.
         if (state is { WaitId: { } wait, Link.Problem: not null })
             return ConditionValue.False(
                 ReplicationReasons.ResumeRequired,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Store.Cli.Links;
 using Store.Cli.Output;
+using Store.Cli.Suggestions;
 using Store.Protocol;
 using Store.Protocol.Replication;
 
@@ -26,7 +27,7 @@ static class StatusCommand
         if (run.IsJson)
             run.WriteJson(status);
         else
-            TextTable.WriteFields(run.Out, Fields(status));
+            TextTable.WriteFields(run.Out, Fields(status, run.Commands));
         var isFailing =
             status.Cluster
             is { Link.Stage: LinkStage.Copying }
@@ -35,7 +36,7 @@ static class StatusCommand
         return (isFailing || status.WaitId.Length > 0) && run.Has(Check) ? 1 : 0;
     }
 
-    static string[][] Fields(ReplicationStatus status) =>
+    static string[][] Fields(ReplicationStatus status, SuggestedCommands commands) =>
         [
             ["Role:", $"{status.Role}{(status.Cluster is { Link.IsShadow: true } ? " (shadow)" : "")}"],
             ["Site:", ControlCharacters.Escape(status.Cluster?.Link.Site ?? "none")],
@@ -48,7 +49,7 @@ static class StatusCommand
             [
                 "Waiting:",
                 status.WaitId.Length > 0
-                    ? "for contact with every site; if none was promoted, run 'store standby resume'"
+                    ? $"for contact with every site; if none was promoted, run: {commands.Cluster("standby", "resume")}"
                     : "",
             ],
             ["Revision:", $"{status.Header.Revision}"],
@@ -60,7 +61,7 @@ static class StatusCommand
             [
                 "Lost writes:",
                 status.DivergedAfter > 0
-                    ? $"after revision {status.DivergedAfter}; see 'store standby lost-writes'"
+                    ? $"after revision {status.DivergedAfter}; see: {commands.Cluster("standby", "lost-writes")}"
                     : "",
             ],
             .. status.Tenants.Select(Describe),

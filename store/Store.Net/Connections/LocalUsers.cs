@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Store.Net.Connections;
 
-/// <summary>The users of this host whom a member trusts: its own, root, and those that its flags name.</summary>
+/// <summary>The users of this host that a member trusts: its own, root, and those that its flags name.</summary>
 /// <param name="others">User names or numeric IDs.</param>
 public sealed partial class LocalUsers(IReadOnlyList<string> others)
 {

@@ -25,7 +25,7 @@ public enum CertificateRule
 /// <param name="HasOpenListener">Whether it accepts any client without a certificate.</param>
 public sealed record CopySettings(bool IsShadow, bool HasCertificate, bool HasOpenListener);
 
-/// <summary>Describes whom a member's source admits. An outage of the source changes nothing in it.</summary>
+/// <summary>Describes which clients a member's source admits. An outage of the source changes nothing in it.</summary>
 /// <param name="DeniedAfterMs">
 /// If etcd has rejected the shadow since it was last in sync, the time of that sync. etcd may have enabled
 /// authentication or changed its users, which the shadow cannot read.

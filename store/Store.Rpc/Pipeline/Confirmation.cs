@@ -14,7 +14,7 @@ public sealed class Confirmation(Func<long> nowMs)
     volatile bool isWaiting;
     volatile bool isSettled;
 
-    /// <summary>It expires by itself, so that a paused member serves no request before it notices the pause.</summary>
+    /// <summary>It expires, so that a paused member serves no request before it notices the pause.</summary>
     public bool IsValid => Volatile.Read(ref validUntilMs) is var until && (until == Forever || nowMs() < until);
 
     /// <summary>Whether the member has a leader, and has found no other member that is confirmed.</summary>

@@ -27,7 +27,7 @@ public readonly record struct Capacity(long QuotaBytes, long FreeDiskBytes)
 
     /// <summary>
     /// Returns why the cluster, or a tenant in it, would soon reject writes, or <c>null</c>. History counts, except for
-    /// that of tenants, which the cluster removes by itself.
+    /// that of tenants, which the cluster removes automatically.
     /// </summary>
     public Problem? CheckWritable(StateView view, Tenant? tenant = null)
     {

@@ -63,7 +63,7 @@ public sealed record ServerOptions : NodeOptions
     /// <summary>Whether a copy may be more open than its source. See <see cref="CopyGate"/>.</summary>
     public bool AllowsUnauthenticatedClients { get; init; }
 
-    /// <summary>The names or IDs of the local users whom a copy trusts like its own user.</summary>
+    /// <summary>The names or IDs of the local users that a copy trusts like its own user.</summary>
     public ImmutableArray<string> TrustedLocalUsers { get; init; } = [];
 
     /// <summary>Whether any client URL accepts clients without a certificate.</summary>

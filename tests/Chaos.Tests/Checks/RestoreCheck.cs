@@ -27,10 +27,13 @@ sealed class RestoreCheck(History history, IReadOnlyList<Replay> replays, StateM
     public IEnumerable<Violation?> CheckStates() =>
         from state in history.RestoredStates
         let facts = FactsOf(state, lease => lease.Ttl != UnknownTtl || state.StateRevision == state.Revision)
+        let required = model
+            .Required(state.Revision, state.StateRevision)
+            .Where(fact => !state.FencedTenants.Any(tenant => Facts.IsLeaseOf(tenant, fact)))
         select Describe(
             $"The state of {state.Target} at revisions {state.Revision} to {state.StateRevision}",
             [.. facts.Where(fact => !model.Allows(fact, state.Revision, state.StateRevision))],
-            [.. model.Required(state.Revision, state.StateRevision).Except(facts)]
+            [.. required.Except(facts)]
         );
 
     /// <summary>A recovery point never changes, even where the model allows several states.</summary>

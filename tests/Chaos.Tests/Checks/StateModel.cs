@@ -58,9 +58,11 @@ sealed class StateModel
             AuthEnableRequest => [(Facts.AuthEnabled, [])],
             AuthUserAddRequest add => [(Facts.User(add.Name), [])],
             AuthRoleAddRequest add => [(Facts.Role(add.Name), [])],
+            // The first grant of the backup role creates it.
             AuthUserGrantRoleRequest grant =>
             [
                 (Facts.Grant(grant.User, grant.Role), [Facts.User(grant.User), Facts.Role(grant.Role)]),
+                .. grant.Role == Users.AgentRole ? [(Facts.Role(grant.Role), [])] : Array.Empty<(string, string[])>(),
             ],
             AuthRoleGrantPermissionRequest grant =>
             [

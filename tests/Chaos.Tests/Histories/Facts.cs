@@ -27,4 +27,7 @@ static class Facts
     public static string TenantUser(string tenant, string user) => $"tenant {tenant} has user {user}";
 
     public static string Lease(string keyspace, long id, long ttl) => $"{keyspace} has lease {id} of {ttl} s";
+
+    public static bool IsLeaseOf(string keyspace, string fact) =>
+        fact.StartsWith($"{keyspace} has lease ", StringComparison.Ordinal);
 }

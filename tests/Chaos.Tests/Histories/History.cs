@@ -39,7 +39,11 @@ sealed record RestoredState(
     long StateRevision,
     IReadOnlySet<string> Facts,
     IReadOnlyList<RestoredLease> Leases
-);
+)
+{
+    /// <summary>The tenants that were being changed, and so could not list their leases.</summary>
+    public IReadOnlyList<string> FencedTenants { get; init; } = [];
+}
 
 /// <summary>Everything that clients and administrators observed. The checks have no other input.</summary>
 sealed class History

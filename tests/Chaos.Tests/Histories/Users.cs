@@ -5,6 +5,7 @@ static class Users
 {
     public const string Root = "root";
     public const string Agent = "agent";
+    public const string AgentRole = "store:backup";
 
     /// <summary>Has a role for all keys of the workload. Its name also names the keyspace outside tenants.</summary>
     public const string App = "app";

@@ -36,7 +36,7 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
         }
         if (!cluster.Options.IsStore)
             return;
-        await AddUserAsync(Users.Agent, role: "store:backup");
+        await AddUserAsync(Users.Agent, Users.AgentRole);
         cluster.StartAgents();
         App.Clients.Start(Users.Root, BackupRestores.ObserveAsync);
         await AddTenantAsync();

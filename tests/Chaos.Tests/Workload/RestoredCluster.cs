@@ -92,12 +92,17 @@ sealed class RestoredCluster(ChaosCluster cluster, MemberProcess member) : IDisp
             .. existing.SelectMany(tenant => tenant.Users, (tenant, user) => Facts.TenantUser(tenant.Name, user)),
             .. await ReadAuthAsync([.. tenants.Select(tenant => tenant.Role)]).ToListAsync(),
         ];
-        return new(target, revision, stateRevision, facts, leases);
+        return new(target, revision, stateRevision, facts, leases)
+        {
+            FencedTenants = [.. existing.Where(tenant => tenant.State != TenantState.Active).Select(each => each.Name)],
+        };
     }
 
     async IAsyncEnumerable<RestoredLease> ReadLeasesAsync(string user)
     {
-        foreach (var lease in (await CallAsync<LeaseLeasesResponse>(new LeaseLeasesRequest(), user)).Leases)
+        var listed = (await CallAsync<LeaseLeasesResponse>(new LeaseLeasesRequest(), user)).Leases;
+        // Root also lists the tenants' leases, under IDs that are masked with 63 random bits. The workload's are small.
+        foreach (var lease in listed.Where(lease => user != Users.Root || lease.ID is > 0 and <= int.MaxValue))
         {
             var request = new LeaseTimeToLiveRequest { ID = lease.ID };
             if (await CallAsync<LeaseTimeToLiveResponse>(request, user) is { GrantedTTL: > 0 and var ttl })

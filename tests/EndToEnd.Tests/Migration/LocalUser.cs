@@ -3,7 +3,7 @@ namespace EndToEnd.Tests;
 /// <summary>Runs programs as another user of this host, which requires root.</summary>
 sealed class LocalUser(int id)
 {
-    /// <summary>A user whom no member trusts.</summary>
+    /// <summary>A user that no member trusts.</summary>
     public static readonly LocalUser Other = new(64_001);
 
     public int Id => id;

@@ -14,7 +14,7 @@ public sealed class PlaintextRetentionTests : IDisposable
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>There is one backup a day. The key is added on day 3, which starts a history and its sequence.</summary>
+    /// <summary>With one backup a day, the key is added on day 3, which starts a new sequence.</summary>
     [Theory]
     [InlineData(2, "")]
     [InlineData(3, "")]

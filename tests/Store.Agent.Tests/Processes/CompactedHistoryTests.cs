@@ -86,7 +86,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
             Assert.Equal("/c/a=ONE /c/b=two /c/c=three /c/d=four", await DumpAsync());
             Assert.Matches(
                 "^.*revision 4 .*\nChanges 1 \\(/c/.\\), deletes 2 \\(/c/., /c/.\\)\\.\n.*revision 10\\..*store revert"
-                    + " 10\n$",
+                    + " 10 .*\n$",
                 await RunAsync("restore", "/c/", "--at=4", "--delete-new", "--yes")
             );
             Assert.Equal("/c/a=one /c/b=two", await DumpAsync());

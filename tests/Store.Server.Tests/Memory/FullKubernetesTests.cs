@@ -21,7 +21,7 @@ public sealed class FullKubernetesTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_API_server_keeps_compacting_and_recovers_by_itself_once_objects_are_deleted()
+    public async Task The_API_server_keeps_compacting_and_recovers_automatically_once_objects_are_deleted()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         var store = cluster[0];

@@ -46,7 +46,7 @@ sealed class StagedTarget(StateMachine state) : IChangeTarget
                 : Apply(new() { Replication = command, RetainHistory = View.Replication.Cluster?.IsShadow is true })
         );
 
-    /// <summary>The copy goes on beyond the member's limit while this process can, to find the exact size.</summary>
+    /// <summary>The copy continues beyond the member's limit while this process can, to find the exact size.</summary>
     bool IsOutOfMemory => View.ResidentBytes > MemoryBudget.Default.StateCeiling;
 
     public Task<ContentDigest> DigestAsync(Tenant? tenant, long after, CancellationToken cancellationToken) =>
