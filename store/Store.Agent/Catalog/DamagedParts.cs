@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Store.Agent.Format;
-using Store.Agent.Restore;
 using Store.Agent.Targets;
 
 namespace Store.Agent.Catalog;
@@ -87,7 +86,7 @@ sealed class DamagedParts(IBackupTarget target)
     {
         try
         {
-            await new BackupReader(target, key: null).GetAsync(backup, part, cancellationToken);
+            await StoredPart.ReadAsync(target, backup, part, cancellationToken);
             return null;
         }
         catch (BackupException e) when (e.Failure is BackupFailure.Damaged or BackupFailure.Misconfigured)

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Scratch;
@@ -103,32 +102,25 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
                 length += piece.Length;
             }
             if (length != manifest.Parts[part].PlainBytes)
-                throw Damaged(
+                throw StoredPart.Damaged(
+                    target,
                     BackupName.ForPart(manifest.DirectoryPath, manifest.Id, part),
                     "its content has an unexpected length"
                 );
         }
     }
 
-    /// <summary>Downloads a part in its stored form and verifies its size and checksum against the manifest.</summary>
+    /// <inheritdoc cref="StoredPart.ReadAsync"/>
     internal async Task<byte[]> GetAsync(Manifest manifest, int number, CancellationToken cancellationToken)
     {
-        var name = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
-        var expected = manifest.Parts[number];
-        var stored = await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken);
-        if (FindDefect(stored, expected) is not { } defect)
-            return stored!;
-        if (DamageCatalog is not null)
+        try
+        {
+            return await StoredPart.ReadAsync(target, manifest, number, cancellationToken);
+        }
+        catch (BackupException e) when (e.Failure == BackupFailure.Damaged && DamageCatalog is not null)
+        {
             await DamageCatalog.ReportDamageAsync(manifest, number, cancellationToken);
-        throw Damaged(name, defect);
+            throw;
+        }
     }
-
-    static string? FindDefect(byte[]? stored, Part expected) =>
-        stored is null ? "it is missing"
-        : stored.Length != expected.StoredBytes ? $"it has {stored.Length} bytes instead of {expected.StoredBytes}"
-        : Convert.ToHexStringLower(SHA256.HashData(stored)) != expected.Sha256 ? "checksum mismatch"
-        : null;
-
-    BackupException Damaged(string name, string reason) =>
-        new(BackupFailure.Damaged, $"{target.Location}: the object {name} is damaged: {reason}");
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Grpc.Core;
-using Store.Cli.Suggestions;
 using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
@@ -18,9 +17,7 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
 
     public MemberClient Member => member;
 
-    /// <summary>Builds commands for the same cluster, user and keyspace.</summary>
-    public SuggestedCommands Commands =>
-        field ??= SuggestedCommands.For(parsed ?? throw new InvalidOperationException("there is no command line"));
+    internal ParseResult? Parsed => parsed;
 
     /// <summary>The tenant whose keys root selects, or <c>null</c> for the user's own keyspace.</summary>
     public string? Tenant { get; set; }

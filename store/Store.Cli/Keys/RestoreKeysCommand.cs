@@ -30,12 +30,6 @@ static class RestoreKeysCommand
         {HistoryCommands.SyntaxHelp}
         """;
 
-    internal static readonly Option<string> As = new("--as")
-    {
-        HelpName = "USER",
-        Description = "Write namespaced objects as this Kubernetes user.",
-    };
-
     static readonly Option<string> At = Vocabulary.At(
             "Point in time to restore to. Required, except to undo the deletion of a namespace or object."
         ),
@@ -71,7 +65,7 @@ static class RestoreKeysCommand
         Namespace,
         Resources,
         NoDependents,
-        As,
+        Kubeconfig.UserOption,
         Timeout,
         .. Kubeconfig.Options,
         .. ShadowLink.Options,
@@ -195,7 +189,7 @@ static class RestoreKeysCommand
             Resources = run.Parsed.GetValue(Resources) ?? [],
             OnlyDeleted = run.Has(OnlyDeleted),
             SkipsDependents = run.Has(NoDependents),
-            User = run.Parsed.GetValue(As),
+            User = run.Parsed.GetValue(Kubeconfig.UserOption),
         };
         if (run.Parsed.GetValue(Timeout) is { } text)
             request = request with

@@ -23,6 +23,12 @@ public static class Kubeconfig
         Description = "Kubeconfig context (default: the current context).",
     };
 
+    internal static readonly Option<string> UserOption = new("--as")
+    {
+        HelpName = "USER",
+        Description = "Write namespaced objects as this Kubernetes user.",
+    };
+
     public static IReadOnlyList<Option> Options { get; } = [PathOption, ContextOption];
 
     /// <exception cref="ConfigurationException">No kubeconfig exists.</exception>

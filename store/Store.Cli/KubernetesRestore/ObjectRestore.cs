@@ -1,5 +1,6 @@
 using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
+using Store.Cli.Suggestions;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.State.History;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Cli.Connections;
+using Store.Cli.Suggestions;
 using Store.History.Kubernetes;
 using Store.Protocol;
 using Store.Protocol.History;

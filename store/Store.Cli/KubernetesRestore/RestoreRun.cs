@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Store.Cli.Connections;
 using Store.Cli.KubernetesApi;
+using Store.Cli.Suggestions;
 using Store.Client;
 using Store.History.Kubernetes;
 using Store.Protocol;

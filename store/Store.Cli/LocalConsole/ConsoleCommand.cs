@@ -6,6 +6,7 @@ using Store.Cli.Invocations;
 using Store.Cli.KubernetesApi;
 using Store.Cli.KubernetesRestore;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
 using Store.Client;
 using Store.Client.WebConsole;
 using Store.Protocol;

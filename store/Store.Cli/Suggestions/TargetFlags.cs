@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Store.Cli.Connections;
-using Store.Cli.Keys;
 using Store.Cli.KubernetesApi;
 using Store.Client;
 
@@ -30,7 +29,7 @@ static partial class TargetFlags
 
     public static IEnumerable<TargetFlag> OfKubernetes(ParseResult parsed) =>
         from option in Kubeconfig
-            .Options.Append(RestoreKeysCommand.As)
+            .Options.Append(Kubeconfig.UserOption)
             .Concat(ShadowLink.Options)
             .Cast<Option<string>>()
         let value = parsed.GetValue(option)

@@ -50,7 +50,9 @@ public sealed class SiteDuplicateTests
         var (a, b) = sites;
         var copy = await PrepareDuplicateAsync(sites, of: b);
         await copy.StartAsync();
-        await a.UntilRoleAsync(ClusterRole.Primary);
+        // The copy does not respond at the address of site B, so the primary has no contact with that site.
+        await a.UntilWaitingAsync();
+        await a.RunAsync("resume --yes");
         await copy.UntilFollowingAsync(await a.Root.PutAsync("key"));
 
         await b.StartAsync();

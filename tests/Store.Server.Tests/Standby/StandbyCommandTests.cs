@@ -55,7 +55,7 @@ public sealed class StandbyCommandTests
 
         var declined = await a.TryAsync("rejoin", input: "n\n");
         Assert.Equal(1, declined.ExitCode);
-        Assert.Contains($"only this cluster has: {lost.Count} ", declined.Output, StringComparison.Ordinal);
+        Assert.Contains($"only this cluster has: {lost.Count}.", declined.Output, StringComparison.Ordinal);
         Assert.Matches("is a standby of", await a.RunAsync("rejoin", input: "y\n"));
         var expected = await ListAsync(root);
         Assert.Matches("No writes were lost", await a.RunAsync("promote"));
