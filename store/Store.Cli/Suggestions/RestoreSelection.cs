@@ -49,10 +49,14 @@ public sealed record RestoreSelection(KeySelection Keys)
         return new(KeySelection.OfPrefix(isNarrower ? group.Prefix : searched.Bytes))
         {
             Until = group.LastRevision,
-            // Each subdirectory of the searched one has its own groups. A leading slash does not form a subdirectory.
-            Shallow = !isNarrower || Keyspace.WithoutPrefix(group.Prefix.Span) is [] or [(byte)'/'],
+            // Each subdirectory of the searched one, or of a tenant's keyspace, has its own groups.
+            Shallow = !isNarrower || IsTopLevel(group.Prefix.Span),
         };
     }
+
+    /// <summary>Returns whether a directory is the root of a keyspace. A leading slash forms no subdirectory.</summary>
+    static bool IsTopLevel(ReadOnlySpan<byte> directory) =>
+        Keyspace.WithoutPrefix([.. directory, 0]).ToArray() is [0] or [(byte)'/', 0];
 
     /// <summary>Names the causes of the deletions. The restore finds their dependents.</summary>
     static RestoreSelection ObjectsOf(ChangeGroup group)

@@ -508,6 +508,8 @@ public class FlagTests
                 {
                     FlagKind.Boolean => FlagSyntax.Boolean(flag.Default) is not null,
                     FlagKind.Number => FlagSyntax.Number(flag.Default) is not null,
+                    // This flag has no default, because no duration means "never".
+                    FlagKind.Duration when flag.Name == "site-startup-timeout" => flag.Default == "",
                     FlagKind.Duration => GoDuration.Parse(flag.Default) is not null,
                     FlagKind.Size => ByteSize.Parse(flag.Default) is not null,
                     _ => true,

@@ -328,11 +328,20 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     public async Task A_time_is_printed_in_the_zone_of_the_process_or_marked_as_UTC(string zone, int hours)
     {
         (string, string)[] variables = [.. Environment, ("TZ", zone)];
-        var json = await RunProcessAsync("", ["history", "a/new", "-o", "json"]);
-        var timeMs = long.Parse(json.Output.Split("\"changes\"")[1].Split("\"time_ms\":\"")[1].Split('"')[0]);
+        // A change has the current time until its timestamp is recorded.
+        var (timeMs, _) = await Wait.ForAsync(
+            async () => (First: await ReadTimeAsync(), Second: await ReadTimeAsync()),
+            times => times.First == times.Second
+        );
         var expected = $"{DateTimeOffset.FromUnixTimeMilliseconds(timeMs).AddHours(hours):HH:mm:ss}";
         var (_, output, _) = await Commands.RunAsync(Binaries.Store, ["history", "a/new"], "", Token, variables);
         Assert.Contains(expected + (hours == 0 ? "Z " : " "), output, StringComparison.Ordinal);
+
+        async Task<long> ReadTimeAsync()
+        {
+            var json = await RunProcessAsync("", ["history", "a/new", "-o", "json"]);
+            return long.Parse(json.Output.Split("\"changes\"")[1].Split("\"time_ms\":\"")[1].Split('"')[0]);
+        }
     }
 
     [Theory]

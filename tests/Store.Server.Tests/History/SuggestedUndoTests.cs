@@ -67,7 +67,7 @@ public sealed class SuggestedUndoTests : IAsyncLifetime
     public async Task Each_command_of_a_random_summary_restores_exactly_the_keys_of_its_group()
     {
         var restored = 0;
-        foreach (var seed in Seeds.For(fixedCount: 8, newCount: 4, soakCount: 100))
+        foreach (var seed in Seeds.For(fixedCount: 8, newCount: 4, soakCount: 100, regressions: 595476864))
         {
             TestContext.Current.TestOutputHelper?.WriteLine($"{Seeds.Variable}={seed}");
             restored += await RunSeedAsync(seed);

@@ -131,6 +131,11 @@ public sealed class ShadowMigrationTests
         await migration.RunAsync(Token).WaitAsync(Wait.DefaultTimeout, Token);
     }
 
-    static async Task<ClusterResponse> IdentityAsync(MemberProcess member) =>
-        await new Backup.BackupClient(member.Channel).ClusterAsync(new(), cancellationToken: Token);
+    static async Task<ClusterResponse> IdentityAsync(MemberProcess member)
+    {
+        var cluster = await new Backup.BackupClient(member.Channel).ClusterAsync(new(), cancellationToken: Token);
+        // The role is not part of the identity.
+        cluster.Recoveries.IsStandby = false;
+        return cluster;
+    }
 }
