@@ -33,6 +33,7 @@ public sealed class ReferenceTests
             typeof(StoreRestore),
             typeof(StoreTenant),
         ];
+        var described = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var kind in kinds)
         {
             var schema = CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
@@ -40,7 +41,7 @@ public sealed class ReferenceTests
             page.Paragraph((string)schema["description"]!);
             foreach (var part in new[] { "spec", "status" })
             {
-                Describe(page, part, (JsonObject)schema["properties"]![part]!);
+                Describe(page, kind.Name, part, (JsonObject)schema["properties"]![part]!, described);
             }
         }
 
@@ -66,20 +67,36 @@ public sealed class ReferenceTests
     /// <summary>
     /// Adds an entry for every field of the schema, except for the PodSpec fields, which Kubernetes documents.
     /// </summary>
-    static void Describe(ReferencePage page, string path, JsonObject schema)
+    /// <param name="described">
+    /// Where the page lists each type, by the schema of its fields. A type with several fields is listed only once.
+    /// </param>
+    static void Describe(
+        ReferencePage page,
+        string kind,
+        string path,
+        JsonObject schema,
+        Dictionary<string, string> described
+    )
     {
         if (path == "spec.podTemplate.spec")
             return;
         if ((schema["items"] ?? schema["additionalProperties"]) is JsonObject items)
         {
-            Describe(page, path + ((string?)schema["type"] == "array" ? "[]" : ".*"), items);
+            Describe(page, kind, path + ((string?)schema["type"] == "array" ? "[]" : ".*"), items, described);
             return;
         }
-        foreach (var (name, node) in schema["properties"] as JsonObject ?? [])
+        var fields = schema["properties"] as JsonObject ?? [];
+        var type = fields.ToJsonString();
+        if (fields.Count > 1 && !described.TryAdd(type, $"`{path}` in [{kind}](#{kind.ToLowerInvariant()})"))
+        {
+            page.Entry($"{path}.*", "", $"The same fields as {described[type]}.");
+            return;
+        }
+        foreach (var (name, node) in fields)
         {
             var field = (JsonObject)node!;
             page.Entry($"{path}.{name}", TypeSuffix(field), (string?)field["description"] ?? "");
-            Describe(page, $"{path}.{name}", field);
+            Describe(page, kind, $"{path}.{name}", field, described);
         }
     }
 

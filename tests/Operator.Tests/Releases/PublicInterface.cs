@@ -67,15 +67,29 @@ static partial class PublicInterface
     static IEnumerable<string> Values(EnumDescriptor type) =>
         type.Values.Select(value => $"enum {type.FullName} {value.Name} {value.Number}");
 
-    /// <summary>Reads the flags and metrics from a reference page, which other tests keep up to date.</summary>
+    /// <summary>
+    /// Reads the flags and metrics from a reference page, which other tests keep up to date. A command has the flags
+    /// under its heading, and those of the shared groups to which it links.
+    /// </summary>
     static IEnumerable<string> Reference(string program, string page)
     {
         var (command, isMetrics) = (program, false);
+        var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
+        List<string>? group = null;
         foreach (var line in File.ReadLines(Repository.At(page)))
         {
             isMetrics |= line == "## Metrics";
+            if (line.StartsWith('#'))
+                group = null;
+            foreach (var link in GroupLink().Matches(line).Cast<Match>())
+            foreach (var name in groups[link.Groups[1].Value])
+                yield return $"flag {command} {name}";
             if (CommandHeading().Match(line) is { Success: true } heading)
                 yield return $"command {command = heading.Groups[1].Value}";
+            else if (GroupHeading().Match(line) is { Success: true } title)
+                groups[title.Groups[1].Value.ToLowerInvariant().Replace(' ', '-')] = group = [];
+            else if (group is not null && Flag().Match(line) is { Success: true } shared)
+                group.Add(shared.Groups[1].Value);
             else if (Flag().Match(line) is { Success: true } flag)
                 yield return $"flag {command} {flag.Groups[1].Value}";
             else if (isMetrics && Metric().Match(line) is { Success: true } metric)
@@ -117,6 +131,12 @@ static partial class PublicInterface
 
     [GeneratedRegex("^#{3,4} (store .*)")]
     private static partial Regex CommandHeading();
+
+    [GeneratedRegex("^### (.* flags?)$")]
+    private static partial Regex GroupHeading();
+
+    [GeneratedRegex(@"\]\(#([a-z-]+-flags?)\)")]
+    private static partial Regex GroupLink();
 
     [GeneratedRegex("^- `(?:-[a-z], )?(--[a-z0-9-]+)")]
     private static partial Regex Flag();
