@@ -47,9 +47,8 @@ nav:
           - Start on Kubernetes: operator/docs/quick-start.md
           - Start on a server: store/docs/quick-start.md
       - 4. Shadow your etcd:
-          - Shadow on kubeadm: store/docs/kubeadm-shadow.md
+          - Shadow on kubeadm or any host: store/docs/shadow.md
           - Shadow with Helm: operator/docs/shadow.md
-          - Shadow on any host: store/docs/shadow.md
       - 5. Production:
           - Production on Kubernetes: operator/docs/production.md
           - Production on servers: store/docs/production.md
@@ -67,7 +66,6 @@ nav:
           - Migrate from etcd: operator/docs/migration.md
       - On servers:
           - Install the store: store/docs/installation.md
-          - Configure the network: store/docs/networking.md
           - Migrate from etcd: store/docs/migration.md
       - As the datastore of Kubernetes:
           - Run kubeadm: store/docs/kubeadm.md
@@ -83,13 +81,11 @@ nav:
       - On servers:
           - Secure: store/docs/security.md
           - Monitor: store/docs/monitoring.md
-          - Maintain nodes: store/docs/node-maintenance.md
           - Troubleshoot: store/docs/troubleshooting.md
   - Recover:
       - Undo a change:
           - Kubernetes objects: store/docs/kubernetes-undo.md
-          - Keys: store/docs/history.md
-          - Web console: store/docs/console.md
+          - Keys and the web console: store/docs/history.md
       - On Kubernetes:
           - Disaster recovery: operator/docs/disaster-recovery.md
           - Standby site: operator/docs/standby.md
@@ -98,9 +94,8 @@ nav:
           - Standby site: store/docs/standby.md
   - Host tenants:
       - On Kubernetes:
-          - Create tenants: operator/docs/tenants.md
+          - Create and move tenants: operator/docs/tenants.md
           - Host control planes: operator/docs/hosting-control-planes.md
-          - Move a tenant: operator/docs/move-tenants.md
       - On servers:
           - Manage tenants: store/docs/tenants.md
   - Reference:

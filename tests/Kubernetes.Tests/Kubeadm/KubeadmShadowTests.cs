@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Kubernetes.Tests;
 
-/// <summary>Runs store/docs/kubeadm-shadow.md on a kubeadm cluster that has etcd.</summary>
+/// <summary>Runs the kubeadm commands of store/docs/shadow.md on a cluster that has etcd.</summary>
 [Collection(KubeadmHosts.Collection)]
 [Soak(Shard.KubeadmShadow)]
 public sealed class KubeadmShadowTests(ITestOutputHelper output)
@@ -74,7 +74,7 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
             Assert.Single(await BackupSetsAsync(host));
         });
 
-    static string Block(string part) => BackupGuide.Block(part, "kubeadm-shadow.md");
+    static string Block(string part) => BackupGuide.Block(part, "shadow.md");
 
     static async Task InstallAsync(KubeadmHost host)
     {
