@@ -3,14 +3,11 @@ using Store.Agent.Format;
 namespace Store.Agent.Catalog;
 
 /// <summary>Limits an agent's merges and deletions to the backups that no clone of its cluster depends on.</summary>
+/// <remarks>
+/// A clone's claim never ends. One that has stopped may be the original, and retention expires nothing in an outage.
+/// </remarks>
 sealed class CleanupScope
 {
-    /// <summary>
-    /// How long a clone's claim to the backups from before the fork outlasts its last backup. It is the period that the
-    /// default retention covers.
-    /// </summary>
-    static readonly TimeSpan ClaimPeriod = TimeSpan.FromDays(7 * RetentionPolicy.Default.Weekly);
-
     /// <summary>
     /// How long the agent of another history has to notice a new history, and to record it as a clone.
     /// </summary>
@@ -30,13 +27,15 @@ sealed class CleanupScope
         [
             .. histories.NewestFirst.Where(other =>
                 histories.AreClones(lineage.History, other)
-                && !(lineage.End?.Time - histories.EndOf(other).Time > ClaimPeriod)
+                || lineage.Forks.Any(fork => fork.IsClone && fork.History == other)
             ),
         ];
     }
 
     /// <summary>The backups that retention considers.</summary>
     public CatalogContent Content { get; }
+
+    public bool HasClone => clones.Count > 0;
 
     /// <summary>The backups of the member's history that were compared with the member, and may be merged.</summary>
     public IEnumerable<Manifest> Mergeable =>

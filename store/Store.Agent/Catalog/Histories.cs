@@ -6,7 +6,7 @@ namespace Store.Agent.Catalog;
 
 /// <summary>
 /// The histories in one cluster's directory, and how they are related. A history normally follows another one, after a
-/// gap, damage or a reverted disk. Two histories are clones if both continued from the same data.
+/// gap, damage or a rejoin. Two histories are clones if both continued from the same data, also on a reverted disk.
 /// </summary>
 /// <example>
 /// A copy of the cluster was started at revision 14. Each side has recorded a <see cref="Fork"/> for the other.

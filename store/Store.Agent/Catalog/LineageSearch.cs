@@ -11,10 +11,10 @@ enum Relation
     /// <summary>Nothing contradicts the backup, but the member has been trimmed or recovered since.</summary>
     Earlier,
 
-    /// <summary>The backup has writes that the member lacks, as after a reverted disk.</summary>
+    /// <summary>The backup has writes that the member has discarded, as a standby does in a rejoin.</summary>
     Different,
 
-    /// <summary>Like <see cref="Different"/>, and the cluster that made those writes may still exist.</summary>
+    /// <summary>The backup has writes that the member lacks, and the cluster that made them may still exist.</summary>
     Cloned,
 }
 

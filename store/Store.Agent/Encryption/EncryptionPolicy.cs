@@ -15,6 +15,10 @@ static class EncryptionPolicy
         "the location has no backups yet; specify --encryption-key-file, or --unencrypted to store them without"
         + " encryption";
 
+    public const string Cloned =
+        "the location has unencrypted backups of a clone of this cluster, or from before its disk was reverted, and a"
+        + " key would stop that clone's backups; use another location for encrypted backups";
+
     /// <summary>Returns why an agent without a key must not write, or <c>null</c> if it may.</summary>
     /// <param name="latest">The latest backup of the agent's set or, if that has none, of the location.</param>
     /// <param name="allowsUnencrypted">See <see cref="Loops.AgentOptions.AllowsUnencrypted"/>.</param>

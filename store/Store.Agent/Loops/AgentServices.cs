@@ -28,11 +28,11 @@ sealed class AgentServices : IDisposable
         key = keyFile is null ? null : BackupKey.ReadForWriting(keyFile);
         Encryption = new(options.Location.Open(), hasKey: key is not null, options.AllowsUnencrypted);
         var target = Encryption;
-        PlaintextRetention = new(target);
         Member = new(options.Member);
         Catalog = new(target, key);
         Reader = new(target, key) { DamageCatalog = Catalog };
         Lineages = new(Member);
+        PlaintextRetention = new(target, Lineages.QueryAsync);
         Scratch = new(options.ScratchDirectory, options.MaxScratchBytes);
         var writer = new BackupWriter(target, Catalog, key, Scratch);
         Creator = new(Member, writer, Scratch, options.FullRateLimit, options.ClusterName, time);

@@ -26,7 +26,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
         var (policy, fullInterval) = (options.Retention, options.Schedule.FullInterval);
         var plaintext = await services.PlaintextRetention.FindExpiredAsync(
             directory,
-            content,
+            scope,
             policy,
             fullInterval,
             stopping

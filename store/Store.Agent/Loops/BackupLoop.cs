@@ -148,7 +148,7 @@ sealed class BackupLoop(
         if (notCompared is not null)
             return next is NextBackup.Nothing ? false : throw notCompared;
         // A backup is never based on a cached listing. Another agent may have taken it already, or may have started a
-        // new history. A backup that extends the previous history would look like the writes of a reverted disk.
+        // new history. A backup that extends the previous history would look like the writes of a clone.
         if (next is not NextBackup.Nothing && ReferenceEquals(content, previous))
         {
             cachedCatalog = null;
@@ -253,6 +253,7 @@ sealed class BackupLoop(
             return last;
         await services.Encryption.CheckAsync(member.DirectoryPath, stopping);
         cachedCatalog = await services.Catalog.ReadAsync(member.DirectoryPath, stopping);
+        await services.PlaintextRetention.RequireNoCloneAsync(member.DirectoryPath, cachedCatalog, stopping);
         directory = member.DirectoryPath;
         nextList = Uptime + ListInterval;
         var problems = cachedCatalog.UnusableSummary;

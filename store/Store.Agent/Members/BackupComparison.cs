@@ -11,6 +11,16 @@ static class BackupComparison
     /// <param name="member">The member's status, which includes every write that preceded the backup.</param>
     public static Relation Compare(Manifest backup, CopyHeader? head, MemberStatus member)
     {
+        var relation = CompareData(backup, head, member);
+        // Only a standby discards writes by design. Any other member may be a copy whose original still has them:
+        // neither a reverted disk nor --force-new-cluster shows that the original is gone.
+        return relation == Relation.Different && member.Recoveries is not { IsStandby: true }
+            ? Relation.Cloned
+            : relation;
+    }
+
+    static Relation CompareData(Manifest backup, CopyHeader? head, MemberStatus member)
+    {
         var relation =
             head is { HasAfterChecksum: true } ? (ContinuesFrom(head, backup) ? Relation.Continued : Relation.Different)
             : backup.To > member.Revision ? Relation.Different
@@ -18,17 +28,14 @@ static class BackupComparison
         if (backup.Recovery is not { } id || member.Recoveries is not { } recoveries || id == member.Recovery)
             return relation;
 
-        // --force-new-cluster was used on one side. It does not show whether the original cluster is gone.
+        // --force-new-cluster was used on one side, so only the revisions before it can be shared.
         var known = recoveries
             .Items.Select(recovery => BackupName.FormatId(recovery.Id))
             .Prepend(BackupName.FormatId(0));
         var count = known.ToList().IndexOf(id);
-        if (count < 0)
-            return Relation.Different;
-        if (relation != Relation.Different && backup.To <= recoveries.Items[count].StartRevision)
-            return Relation.Earlier;
-        // A standby has its primary's recoveries, and discards writes only on request.
-        return recoveries.IsStandby ? Relation.Different : Relation.Cloned;
+        return count >= 0 && relation != Relation.Different && backup.To <= recoveries.Items[count].StartRevision
+            ? Relation.Earlier
+            : Relation.Different;
     }
 
     /// <summary>

@@ -86,7 +86,8 @@ sealed class LineageTracker(LocalMember member)
         }
     }
 
-    async Task<Relation> QueryAsync(Manifest backup, CancellationToken cancellationToken)
+    /// <summary>Compares any backup with the member, and does not record the result.</summary>
+    public async Task<Relation> QueryAsync(Manifest backup, CancellationToken cancellationToken)
     {
         var head = await member.ChecksumAsync(backup.To, cancellationToken);
         // The request above was linearizable, so this status is current even on a lagging member.

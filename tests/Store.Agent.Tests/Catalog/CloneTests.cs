@@ -39,7 +39,6 @@ public sealed class CloneTests
     {
         await BackUpAsync(first, 20);
         await BackUpAsync(second, 18);
-        Assert.True((await LineageAsync(first)).HasUnrecordedClone);
         await BackUpAsync(first, 25);
         await BackUpAsync(second, 30);
 
@@ -86,10 +85,58 @@ public sealed class CloneTests
     }
 
     [Fact]
-    public async Task A_history_that_only_follows_another_one_needs_no_choice_and_lets_it_expire()
+    public async Task A_restore_requires_a_choice_although_the_agent_of_production_has_not_seen_the_clone()
     {
         await BackUpAsync(Production, 20);
         await BackUpAsync(Clone, 18);
+
+        var sets = BackupSet.FindAll(Content);
+        Assert.Equal([18, 20], sets.Select(set => set.Revision));
+        RecoveryTarget[] afterFork =
+        [
+            new RecoveryTarget.Latest(),
+            new RecoveryTarget.Revision(18),
+            new RecoveryTarget.Time(backups[^1].Time),
+        ];
+        foreach (var target in afterFork)
+        {
+            var message = Assert.Throws<BackupException>(() => Plan(null, target)).Message;
+            Assert.All(sets, set => Assert.Contains(set.Id, message, StringComparison.Ordinal));
+        }
+        Assert.Equal(14, Plan(null, new RecoveryTarget.Revision(14)).Until);
+        Assert.Equal(14, Plan(null, new RecoveryTarget.Time(Shared[1].Time)).Until);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(400)]
+    public async Task A_clone_never_removes_what_a_stopped_production_needs(int days)
+    {
+        await BackUpAsync(Production, 20);
+        await BackUpAsync(Clone, 18);
+        await BackUpAsync(Clone, 19);
+        backups[^1] = backups[^1] with { Points = [new(19, Time(days * 24))] };
+
+        var scope = new CleanupScope(Content, await LineageAsync(Clone), Time(days * 24));
+        Assert.Equal(backups[^2..], scope.Content.Backups.Where(scope.MayRemove));
+    }
+
+    [Fact]
+    public async Task A_clone_removes_nothing_while_its_first_full_backup_is_in_progress()
+    {
+        await BackUpAsync(Production, 20);
+        var published = Content;
+        await BackUpAsync(Clone, 18);
+
+        var scope = new CleanupScope(published, await LineageAsync(Clone), Time(100));
+        Assert.DoesNotContain(scope.Content.Backups, scope.MayRemove);
+    }
+
+    [Fact]
+    public async Task The_writes_that_a_standby_has_discarded_need_no_choice_and_expire_also_after_its_promotion()
+    {
+        await BackUpAsync(Production, 20);
+        await BackUpAsync(Clone, 18, isStandby: true);
         await BackUpAsync(Clone, 19);
 
         Assert.Equal(BackedUpMachine.Incarnation, Assert.Single(BackupSet.FindAll(Content)).Id);
@@ -98,6 +145,17 @@ public sealed class CloneTests
         Assert.DoesNotContain(backups[2], lineage.Past(Content).Backups);
         Assert.False(new CleanupScope(Content, lineage, backups[3].Time).MayRemove(backups[2]));
         Assert.True(new CleanupScope(Content, lineage, Time(100)).MayRemove(backups[2]));
+    }
+
+    [Fact]
+    public async Task Production_records_a_clone_that_took_its_writes_for_discarded_ones()
+    {
+        await BackUpAsync(Production, 20);
+        await BackUpAsync(Clone, 18, isStandby: true);
+        Assert.True((await LineageAsync(Production)).HasUnrecordedClone);
+        await BackUpAsync(Production, 25);
+
+        Assert.Equal([25, 18], BackupSet.FindAll(Content).Select(set => set.Revision));
     }
 
     [Fact]
@@ -115,7 +173,7 @@ public sealed class CloneTests
     {
         backups.AddRange(Next(Production, Shared[1], 16), Next(Clone, Shared[1], 15));
         foreach (var (side, revision) in new[] { (Production, 17), (Clone, 18), (Production, 19), (Clone, 20) })
-            await BackUpAsync(side, revision, different: Relation.Cloned);
+            await BackUpAsync(side, revision);
 
         var sets = BackupSet.FindAll(Content);
         Assert.Equal([20, 19], sets.Select(set => set.Revision));
@@ -138,7 +196,8 @@ public sealed class CloneTests
     [InlineData(14, 0, false, nameof(Relation.Earlier))]
     [InlineData(15, 0, false, nameof(Relation.Cloned))]
     [InlineData(15, 0, true, nameof(Relation.Different))]
-    [InlineData(15, 8, false, nameof(Relation.Different))]
+    [InlineData(15, 8, false, nameof(Relation.Cloned))]
+    [InlineData(15, 8, true, nameof(Relation.Different))]
     public void A_forced_member_is_a_clone_if_it_lacks_writes_that_are_backed_up(
         long revision,
         ulong recovery,
@@ -167,14 +226,24 @@ public sealed class CloneTests
     static bool Has(uint side, Manifest backup) => backup.To <= 14 || backup.RevisionChecksum == side;
 
     /// <summary>Returns what an agent finds when it starts.</summary>
-    Task<Lineage> LineageAsync(uint side, Relation different = Relation.Different) =>
+    Task<Lineage> LineageAsync(uint side, bool isStandby = false) =>
         new LineageSearch(new(backups), Lineage.Unknown, backup =>
-            Task.FromResult(Has(side, backup) ? Relation.Continued : different)
+            Task.FromResult(Has(side, backup) ? Relation.Continued : CompareAtFork(backup, isStandby))
         ).RunAsync();
 
-    async Task BackUpAsync(uint side, long revision, Relation different = Relation.Different)
+    /// <summary>Compares a backup with a member that has stayed at the fork and has never been forced.</summary>
+    static Relation CompareAtFork(Manifest backup, bool isStandby)
     {
-        var lineage = await LineageAsync(side, different);
+        var member = new MemberStatus("", 1, 14, 14, HasLeader: true, IsLeader: true, IsLearner: false)
+        {
+            Recoveries = new() { IsStandby = isStandby },
+        };
+        return BackupComparison.Compare(backup, head: null, member);
+    }
+
+    async Task BackUpAsync(uint side, long revision, bool isStandby = false)
+    {
+        var lineage = await LineageAsync(side, isStandby);
         var backup = lineage.End is { } end
             ? Next(side, end, revision)
             : Full(revision, at: backups.Count) with

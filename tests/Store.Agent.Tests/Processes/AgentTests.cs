@@ -557,12 +557,20 @@ public sealed class AgentTests : IDisposable
         await cluster[0].WaitUntilReadyAsync(cancellationToken);
         Assert.Equal(last, await PutAsync(cluster[0], "b", "other", cancellationToken));
         last = await PutAsync(cluster[0], "b", "another", cancellationToken);
+        string set;
         await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch()))
         {
             await agent.WaitForRevisionAsync(last, cancellationToken);
             Assert.Contains("does not continue", agent.Log, StringComparison.Ordinal);
+            set = (await agent.StatusAsync(cancellationToken)).GetProperty("backupSet").GetString()!;
         }
-        Assert.Equal("another", (await ReadRestoredAsync("b", cancellationToken)).Value);
+
+        // The member could also be a clone, whose original still has the other write.
+        await using var undecided = LoopbackCluster.Create(Product.Store, 1);
+        var rejected = await RestoreAsync(undecided);
+        Assert.NotEqual(0, rejected.ExitCode);
+        Assert.Contains(set, rejected.Error, StringComparison.Ordinal);
+        Assert.Equal("another", (await ReadRestoredAsync("b", cancellationToken, $"--backup-set={set}")).Value);
     }
 
     public void Dispose() => directory.Delete(recursive: true);

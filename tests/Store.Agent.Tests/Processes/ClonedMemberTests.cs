@@ -74,6 +74,32 @@ public sealed class ClonedMemberTests : IDisposable
         Assert.Equal("shared", await RestoreAsync($"--at={shared}"));
     }
 
+    [Fact]
+    public async Task A_clone_with_a_key_does_not_stop_the_unencrypted_backups_of_production()
+    {
+        await using var production = Member("production");
+        await using var clone = Member("clone");
+        await using var agent = StartAgent(production);
+        await CopyAsync(production, agent, clone);
+        production.Start();
+        clone.Start();
+        await agent.WaitForRevisionAsync(await PutAsync(production, "production", count: 1), Token);
+        await PutAsync(clone, "clone", count: 1);
+        var keyFile = Path.Combine(directory.FullName, "key");
+        await File.WriteAllTextAsync(keyFile, KeyFiles.Secret, Token);
+
+        await using var cloneAgent = StartAgent(clone, $"--encryption-key-file={keyFile}");
+        var status = await cloneAgent.WaitAsync(
+            "the agent has failed or has a backup",
+            status => status.TryGetProperty("lastFailure", out _) || status.GetProperty("fullBackups").GetInt32() > 0,
+            Token
+        );
+
+        Assert.Contains("unencrypted backups of a clone", $"{status}", StringComparison.Ordinal);
+        await agent.WaitForRevisionAsync(await PutAsync(production, "continued", count: 1), Token);
+        Assert.Equal("continued", await RestoreAsync());
+    }
+
     public void Dispose() => directory.Delete(recursive: true);
 
     /// <summary>Backs up a new member, stops it and copies its data. Returns its revision.</summary>
@@ -119,8 +145,8 @@ public sealed class ClonedMemberTests : IDisposable
         );
     }
 
-    AgentUnderTest StartAgent(MemberProcess member) =>
-        new(member.ClientUrl, Location, Path.Combine(directory.FullName, $"scratch-{member.Name}"));
+    AgentUnderTest StartAgent(MemberProcess member, params string[] flags) =>
+        new(member.ClientUrl, Location, Path.Combine(directory.FullName, $"scratch-{member.Name}"), flags);
 
     static async Task<long> PutAsync(MemberProcess member, string value, int count)
     {
