@@ -25,11 +25,13 @@ public sealed class PinnedViewLimit(long maxBytes)
     /// </summary>
     const long BytesPerChange = 1 << 10;
 
+    static readonly TimeSpan PublicationDelay = TimeSpan.FromMilliseconds(1);
+
     readonly Lock gate = new();
     readonly List<Read> reads = [];
 
     /// <summary>
-    /// Pins the latest view for a request. The caller must dispose of the view before the request completes.
+    /// Pins the latest published view. The caller must dispose of the view before the request completes.
     /// </summary>
     /// <param name="range">
     /// The only range that the request reads, or <c>null</c> if it needs a view in which every revision is complete.
@@ -44,7 +46,10 @@ public sealed class PinnedViewLimit(long maxBytes)
             PinnedView view = null!;
             var read = Add(PinNewest, http.Abort, ClientConnection.GetClient(http));
             var isCopying = view.View.Replication.IsCopying;
-            if (!IsLocked(view.View) && !isCopying)
+            // A pin follows the engine, which is ahead while the loop has applied a batch but not yet published it. If
+            // a client saw that state, its next request to this member could return an older revision.
+            var isPublished = view.View.Applied <= node.View.Applied;
+            if (isPublished && !IsLocked(view.View) && !isCopying)
             {
                 http.Response.RegisterForDispose(read);
                 return view;
@@ -53,6 +58,8 @@ public sealed class PinnedViewLimit(long maxBytes)
             read.Dispose();
             if (isCopying)
                 throw StatusMapping.ToException(StoreError.StandbyCopying);
+            if (!isPublished)
+                await Task.Delay(PublicationDelay, http.RequestAborted);
 
             (long, long) PinNewest()
             {
