@@ -26,7 +26,8 @@ static class ChaosRun
         {
             await cluster.StartAsync();
             await load.StartAsync();
-            var backups = options.IsStore ? await BackupRestores.BeginAsync(cluster, random.Fork()) : null;
+            var restoresBackups = options is { IsStore: true, ChecksRecovery: true };
+            var backups = restoresBackups ? await BackupRestores.BeginAsync(cluster, random.Fork()) : null;
             await new FaultSchedule(cluster, load, random.Fork()).RunAsync();
             if (!options.ChecksRecovery)
                 return;

@@ -8,17 +8,31 @@ public sealed class ChaosTests(ITestOutputHelper output)
 {
     static readonly TimeSpan Duration = TimeSpan.FromMinutes(2);
 
+    /// <summary>One run with both modes is shorter than two, which would each set up and restore a cluster.</summary>
     [Fact]
     [AlsoInSoak(Shard.Chaos)]
-    public Task Three_members_keep_their_guarantees() => RunAsync(Product.Store, members: 3, soakRuns: 2);
+    public Task Three_members_keep_their_guarantees_before_and_after_authentication_is_enabled() =>
+        RunAsync(members: 3, Authentication.Later, TimeSpan.FromSeconds(Selection.Size(normal: 45, soak: 75)));
 
     [Fact]
     [Soak(Shard.Chaos)]
-    public Task Five_members_keep_their_guarantees() => RunAsync(Product.Store, members: 5, soakRuns: 2);
+    public Task Three_members_keep_their_guarantees_without_authentication() =>
+        RunAsync(members: 3, Authentication.Off, Duration);
 
     [Fact]
     [Soak(Shard.Chaos)]
-    public Task One_member_keeps_its_guarantees() => RunAsync(Product.Store, members: 1, soakRuns: 1);
+    public Task Five_members_keep_their_guarantees_with_authentication() =>
+        RunAsync(members: 5, Authentication.On, Duration);
+
+    [Fact]
+    [Soak(Shard.Chaos)]
+    public Task Five_members_keep_their_guarantees_without_authentication() =>
+        RunAsync(members: 5, Authentication.Off, Duration);
+
+    [Fact]
+    [Soak(Shard.Chaos)]
+    public Task One_member_keeps_its_guarantees_before_and_after_authentication_is_enabled() =>
+        RunAsync(members: 1, Authentication.Later, TimeSpan.FromSeconds(75));
 
     [Fact]
     [Soak(Shard.Chaos)]
@@ -44,6 +58,9 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 Procedure = UpgradeProcedure.Steps,
             });
 
+    Task RunAsync(int members, Authentication authentication, TimeSpan duration) =>
+        RunAsync(soakRuns: 1, seed => new(Product.Store, members, seed, duration) { Authentication = authentication });
+
     Task RunAsync(Product product, int members, int soakRuns, IReadOnlyList<Fault>? faults = null) =>
         RunAsync(soakRuns, seed => new(product, members, seed, Duration) { Faults = faults ?? Fault.All });
 
@@ -58,6 +75,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 report.Verdict.Compared > Math.Max(1_000, 0.9 * report.Verdict.Responses),
                 $"Too little was checked. {report}"
             );
+            Assert.True(report.Paths.All(path => path.Count > 0), $"A path was not reached. {report}");
             output.WriteLine(report.Summary);
         }
     }

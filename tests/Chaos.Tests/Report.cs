@@ -6,12 +6,27 @@ sealed record Report(RunOptions Options, History History, Verdict Verdict)
     const int TimelineLines = 25;
 
     public string Summary =>
-        $"{Options.Name}, seed {Options.Seed}, {History.Now.TotalSeconds:F0} s:"
+        $"{Options.Label}, seed {Options.Seed}, {History.Now.TotalSeconds:F0} s:"
         + $" {History.Calls.Count(call => call.ChangedKeys)} acknowledged writes,"
         + $" {History.Calls.Count(call => call.Outcome == Outcome.Unknown)} unknown outcomes,"
         + $" {History.Watches.Count} watches, {Verdict.Compared} of {Verdict.Responses} responses,"
         + $" {Verdict.Restores} restored keyspaces and {History.RestoredStates.Count} restored states compared with"
-        + " the model";
+        + $" the model; {string.Join(", ", Paths.Select(path => $"{path.Count} {path.Name}"))}";
+
+    /// <summary>Counts the responses on paths that only some requests take. A run must reach each of them.</summary>
+    public IEnumerable<(string Name, int Count)> Paths
+    {
+        get
+        {
+            var served = History.Calls.Where(call => call.Response is not null).ToList();
+            yield return ("failed swaps", served.Count(call => call.IsFailedSwap));
+            yield return ("read-only transactions", served.Count(call => call.IsReadOnlyTransaction));
+            if (!Options.IsStore)
+                yield break;
+            yield return ("streamed ranges", served.Count(call => call.IsStreamed));
+            yield return ("lease queries", served.Count(call => call.Request is LeaseTimeToLiveRequest));
+        }
+    }
 
     public async Task SaveAsync()
     {

@@ -54,6 +54,7 @@ static class LeaseCheck
             LeaseGrantRequest grant => grant.ID,
             LeaseKeepAliveRequest renewal => renewal.ID,
             LeaseRevokeRequest revoke => revoke.ID,
+            LeaseTimeToLiveRequest query => query.ID,
             PutRequest put => put.Lease,
             _ => 0,
         };
@@ -62,7 +63,18 @@ static class LeaseCheck
         (call.Response as LeaseGrantResponse)?.TTL ?? (call.Response as LeaseKeepAliveResponse)?.TTL ?? 0;
 
     static bool ReportsEnd(Call call) =>
-        call.Response is LeaseKeepAliveResponse { TTL: <= 0 } || call.Status.StatusCode == StatusCode.NotFound;
+        call.Response is LeaseKeepAliveResponse { TTL: <= 0 } or LeaseTimeToLiveResponse { TTL: < 0 }
+        || call.Status.StatusCode == StatusCode.NotFound
+        || ListsNoKeys(call);
+
+    /// <summary>A client asks only after it has attached a key, which only a tenant's restore removes early.</summary>
+    static bool ListsNoKeys(Call call) =>
+        call
+            is {
+                Keyspace: Users.App,
+                Request: LeaseTimeToLiveRequest { Keys: true },
+                Response: LeaseTimeToLiveResponse { Keys.Count: 0 },
+            };
 
     static bool MayRevoke(Call call) =>
         call is { Request: LeaseRevokeRequest or TenantDeleteRequest, Outcome: not Outcome.Rejected };

@@ -32,6 +32,7 @@ static class OrderCheck
                 is RangeResponse
                     or StatusResponse { Errors: [] }
                     or WatchResponse { Created: true, Canceled: false }
+            || call is { IsReadOnlyTransaction: true, Outcome: Outcome.Acknowledged }
         let earlier = sightings.HighestBefore(call.Start)
         where earlier?.Revision > call.Revision
         select new Violation(

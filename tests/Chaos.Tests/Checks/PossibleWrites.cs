@@ -10,7 +10,8 @@ sealed class PossibleWrites(IEnumerable<Call> calls)
 {
     /// <summary>
     /// The writes by each value that they put, or by the empty value. Deletions without a put are the only writes that
-    /// can have the same effect as another, so the earliest one is always a valid choice.
+    /// can have the same effect as another. One that compares the key's revision can explain no other change, so it is
+    /// chosen first. Of the others, the earliest one is always a valid choice.
     /// </summary>
     readonly ILookup<ByteString, (Call Call, IMessage Write)> byValue = (
         from call in calls.OrderBy(call => call.Start)
@@ -43,16 +44,20 @@ sealed class PossibleWrites(IEnumerable<Call> calls)
             return true;
         return byValue[events[0].Kv.Value]
             .TakeWhile(each => each.Call.Start < seen)
+            .OrderByDescending(each => each.Write is TxnRequest)
             .Where(each => !used.Contains(each) && MayChange(each.Write, events[0].Kv.Key) && tryApply(each.Write))
             .Any(used.Add);
     }
 
-    static bool MayChange(IMessage write, ByteString key) =>
+    static bool MayChange(IMessage? write, ByteString key) =>
         write switch
         {
             PutRequest put => put.Key == key,
             DeleteRangeRequest delete => key.Span.StartsWith(delete.Key.Span),
-            _ => true,
+            TxnRequest txn => txn
+                .Success.Concat(txn.Failure)
+                .Any(operation => MayChange(operation.RequestPut, key) || MayChange(operation.RequestDeleteRange, key)),
+            _ => false,
         };
 
     static IEnumerable<IMessage> WritesOf(Call call) =>

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Store.Protocol.Mvccpb;
 using Store.Protocol.Tenants;
 using Store.Protocol.V3lockpb;
+using Testing.Load;
 using Testing.Model;
 using Xunit;
 
@@ -46,6 +47,48 @@ public sealed class VerdictTests
         AssertViolates(expected);
     }
 
+    [Theory]
+    [InlineData(true, "m1", "")]
+    [InlineData(true, "m0", "MonotonicRevision")]
+    [InlineData(false, "m1", "RealTimeOrder")]
+    public void A_read_only_transaction_is_as_fresh_as_its_ranges(bool isLocal, string member, string expected)
+    {
+        var read = new TxnRequest
+        {
+            Success = { new RequestOp { RequestRange = new(Read) { Serializable = isLocal } } },
+        };
+        var stale = server.Execute(read);
+        Serve(NewPut());
+        Record(read, stale, member);
+        AssertViolates(expected);
+    }
+
+    [Fact]
+    public void A_swap_must_not_fail_on_an_outdated_state()
+    {
+        var put = NewPut();
+        var swap = ApiServerRequests.Update(put.Key, NewPut().Value, modRevision: server.Revision + 1);
+        var stale = server.Execute(swap);
+        Serve(put);
+        Record(swap, stale, "m1");
+        AssertViolates("RealTimeOrder");
+    }
+
+    [Fact]
+    public void A_conditional_deletion_does_not_use_up_an_earlier_plain_one()
+    {
+        var delete = new DeleteRangeRequest { Key = Keys.Register(0) };
+        Serve(NewPut());
+        var conditional = ApiServerRequests.Delete(delete.Key, server.Revision);
+        Record(delete, null, code: StatusCode.DeadlineExceeded);
+        Record(conditional, null, code: StatusCode.DeadlineExceeded);
+        server.Execute(conditional);
+        Serve(NewPut());
+        server.Execute(delete);
+        Serve(Read);
+        AssertViolates("");
+    }
+
     [Fact]
     public void A_read_must_return_the_keys_of_its_revision()
     {
@@ -87,6 +130,22 @@ public sealed class VerdictTests
         Serve(Client.NewPut(Keys.Leased["1"], lease: 1));
         server.Revoke(1);
         Serve(Read);
+        AssertViolates(expected);
+    }
+
+    [Theory]
+    [InlineData(50, true, "")]
+    [InlineData(50, false, "Leases")]
+    [InlineData(-1, true, "Leases")]
+    public void A_query_must_find_a_live_lease_and_its_key(long ttl, bool hasKey, string expected)
+    {
+        var (grant, key) = (new LeaseGrantRequest { ID = 1, TTL = 60 }, Keys.Leased["1"]);
+        Record(grant, server.Grant(grant).Response);
+        Serve(Client.NewPut(key, lease: 1));
+        var found = new LeaseTimeToLiveResponse { Header = Header, TTL = ttl };
+        if (hasKey)
+            found.Keys.Add(key);
+        Record(new LeaseTimeToLiveRequest { ID = 1, Keys = true }, found);
         AssertViolates(expected);
     }
 

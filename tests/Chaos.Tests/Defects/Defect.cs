@@ -17,6 +17,12 @@ sealed record Defect(string Name, string File, string Original, string Replaceme
         ),
         new("no-read-index", "Store.Api/Kv/KvService.cs", "if (!serializable)", "if (!serializable && !DEFECT)"),
         new(
+            "stale-failed-swap",
+            "Store.Api/Kv/KvService.cs",
+            "WaitUntilReadableAsync(serializable: false, call)",
+            "WaitUntilReadableAsync(serializable: DEFECT, call)"
+        ),
+        new(
             "dropped-event",
             "Store.Api/Watches/WatchOutput.cs",
             "var end = fragment.First + fragment.Count;",

@@ -1,4 +1,5 @@
 using Xunit;
+using Xunit.Sdk;
 
 namespace Chaos.Tests;
 
@@ -22,24 +23,21 @@ public sealed class DefectTests(ITestOutputHelper output)
     [InlineData("retry-applies-twice", nameof(Guarantee.AtMostOnce), "pause", "packet loss", "leadership transfer")]
     [InlineData("early-lease-expiry", nameof(Guarantee.Leases))]
     [InlineData("serving-before-replay", nameof(Guarantee.MonotonicRevision), "restart without a quorum")]
-    public async Task The_suite_detects_a_defect(string defect, string guarantee, params string[] faults)
+    public Task The_suite_detects_a_defect(string defect, string guarantee, params string[] faults) =>
+        DetectAsync(defect, Enum.Parse<Guarantee>(guarantee), Authentication.On, faults);
+
+    /// <summary>Only the swap of an anonymous caller can bypass the log.</summary>
+    [Fact]
+    [Soak(Shard.ChaosDefects)]
+    public async Task The_suite_detects_a_failed_swap_without_a_read_index()
     {
-        var program = await DefectiveBuild.ProgramAsync(defect);
-        foreach (var seed in Seeds.For(fixedCount: 0, newCount: MaxRuns, soakCount: MaxRuns))
-        {
-            var options = new RunOptions(Product.Store, Members: 3, seed, TimeSpan.FromSeconds(20))
-            {
-                Name = defect,
-                Program = program,
-                Faults = Fault.Named(faults),
-                ChecksRecovery = false,
-            };
-            var report = await ChaosRun.RunAsync(options);
-            output.WriteLine(report.ToString());
-            if (report.Verdict.Violations.Any(violation => violation.Guarantee == Enum.Parse<Guarantee>(guarantee)))
-                return;
-        }
-        Assert.Fail($"No run violated {guarantee}.");
+        var found = await DetectAsync(
+            "stale-failed-swap",
+            Guarantee.RealTimeOrder,
+            Authentication.Off,
+            ["stale member"]
+        );
+        Assert.True(found.Evidence[^1].IsFailedSwap, found.ToString());
     }
 
     [Fact]
@@ -48,5 +46,31 @@ public sealed class DefectTests(ITestOutputHelper output)
     {
         var renames = await RenameTests.TraceAsync(await DefectiveBuild.ProgramAsync("no-directory-fsync"));
         Assert.Contains(renames, rename => !rename.IsSynced && Path.GetExtension(rename.Target) == ".wal");
+    }
+
+    async Task<Violation> DetectAsync(
+        string defect,
+        Guarantee guarantee,
+        Authentication authentication,
+        string[] faults
+    )
+    {
+        var program = await DefectiveBuild.ProgramAsync(defect);
+        foreach (var seed in Seeds.For(fixedCount: 0, newCount: MaxRuns, soakCount: MaxRuns))
+        {
+            var options = new RunOptions(Product.Store, Members: 3, seed, TimeSpan.FromSeconds(20))
+            {
+                Name = defect,
+                Program = program,
+                Authentication = authentication,
+                Faults = Fault.Named(faults),
+                ChecksRecovery = false,
+            };
+            var report = await ChaosRun.RunAsync(options);
+            output.WriteLine(report.ToString());
+            if (report.Verdict.Violations.FirstOrDefault(violation => violation.Guarantee == guarantee) is { } found)
+                return found;
+        }
+        throw FailException.ForFailure($"No run violated {guarantee}.");
     }
 }

@@ -5,8 +5,11 @@ static class DefectiveBuild
 {
     const string Variable = "CHAOS_DEFECT";
 
-    static readonly string Output = Repository.At("out/store-defects");
-    static readonly Lazy<Task> Build = new(BuildAsync);
+    /// <summary>The directory of an earlier build, which saves the minutes of a native compilation.</summary>
+    static readonly string? Reused = Environment.GetEnvironmentVariable("STORE_DEFECTS_DIR");
+
+    static readonly string Output = Repository.At(Reused ?? "out/store-defects");
+    static readonly Lazy<Task> Build = new(() => Reused is null ? BuildAsync() : Task.CompletedTask);
 
     /// <summary>Returns a program that runs the store with one defect.</summary>
     public static async Task<string> ProgramAsync(string defect)

@@ -32,6 +32,7 @@ sealed record Fault(
         new("reverted data", FaultKind.Host, DiskFaults.RevertAsync, CanRebuild),
         new("member replacement", FaultKind.Host, ClusterOperations.ReplaceMemberAsync, HasPeers),
         new("partition", FaultKind.Network, NetworkFaults.PartitionAsync, HasPeers),
+        new("stale member", FaultKind.Network, NetworkFaults.QueryStaleMemberAsync, HasPeers),
         new("one-way partition", FaultKind.Network, NetworkFaults.PartitionOneWayAsync, HasPeers),
         new("partial partition", FaultKind.Network, NetworkFaults.CutLinksAsync, HasPeers),
         new("packet loss", FaultKind.Network, NetworkFaults.LosePacketsAsync, HasPeers),
@@ -41,16 +42,27 @@ sealed record Fault(
         new("leadership transfer", FaultKind.Operation, ClusterOperations.TransferLeadershipAsync, HasPeers),
         new("defragmentation", FaultKind.Operation, ClusterOperations.DefragmentAsync),
         new("certificate rotation", FaultKind.Operation, ClusterOperations.RotateCertificatesAsync),
-        new("permission change", FaultKind.Operation, ClusterOperations.ChangePermissionsAsync),
+        new("permission change", FaultKind.Operation, ClusterOperations.ChangePermissionsAsync)
+        {
+            NeedsAuthentication = true,
+        },
         new("compaction", FaultKind.Operation, DataOperations.CompactAsync),
         new("large deletion", FaultKind.Operation, DataOperations.DeleteManyKeysAsync),
         new("undo", FaultKind.Operation, DataOperations.UndoAsync, IsStore),
-        new("tenant restore", FaultKind.Operation, DataOperations.RestoreTenantAsync, IsStore),
-        new("tenant replacement", FaultKind.Operation, DataOperations.ReplaceTenantAsync, IsStore),
+        new("tenant restore", FaultKind.Operation, DataOperations.RestoreTenantAsync, IsStore)
+        {
+            NeedsAuthentication = true,
+        },
+        new("tenant replacement", FaultKind.Operation, DataOperations.ReplaceTenantAsync, IsStore)
+        {
+            NeedsAuthentication = true,
+        },
     ];
 
     /// <summary>Whether the store reacts by compacting a tenant, without waiting for the backup agent.</summary>
     public bool CompactsTenants { get; init; }
+
+    public bool NeedsAuthentication { get; init; }
 
     public static IReadOnlyList<Fault> Named(params string[] names) =>
         [.. names.Select(name => All.Single(fault => fault.Name == name))];

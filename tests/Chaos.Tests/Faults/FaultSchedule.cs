@@ -2,16 +2,25 @@ namespace Chaos.Tests;
 
 /// <summary>
 /// Injects faults in rounds. A round overlaps a host fault, a network fault and routine operations, and the next round
-/// does not wait for the cluster to recover. Every fault of a kind occurs once before any occurs again.
+/// does not wait for the cluster to recover. Every fault of a kind occurs once before any occurs again. A fault
+/// that needs authentication waits at the front of the line until that is enabled.
 /// </summary>
 sealed class FaultSchedule(ChaosCluster cluster, Load load, Random random)
 {
-    readonly Dictionary<FaultKind, Queue<Fault>> remaining = [];
+    const int RoundsBeforeAuthentication = 5;
+
+    readonly List<Fault> remaining = [];
     readonly Queue<Fault> procedure = new(cluster.Options.Procedure);
 
     public async Task RunAsync()
     {
         var history = cluster.History;
+        if (cluster.Options.Authentication == Authentication.Later)
+        {
+            for (var round = 0; round < RoundsBeforeAuthentication; round++)
+                await RunRoundAsync(Draw(FaultKind.Host, 1));
+            await load.AuthenticateAsync();
+        }
         var end = history.Now + cluster.Options.Duration;
         for (var round = 0; (history.Now < end || procedure.Count > 0) && history.Failures.IsEmpty; round++)
         {
@@ -19,13 +28,18 @@ sealed class FaultSchedule(ChaosCluster cluster, Load load, Random random)
             if (procedure.Count > 0)
                 end = history.Now + cluster.Options.Duration;
             var hostFaults = round % 2 == 1 && procedure.TryDequeue(out var step) ? [step] : Draw(FaultKind.Host, 1);
-            await Task.WhenAll(
-                InjectAsync(hostFaults, random.Fork()),
-                InjectAsync(Draw(FaultKind.Network, random.Next(2)), random.Fork()),
-                InjectAsync(Draw(FaultKind.Operation, 2), random.Fork())
-            );
-            await random.DelayAsync(0, 3);
+            await RunRoundAsync(hostFaults);
         }
+    }
+
+    async Task RunRoundAsync(List<Fault> hostFaults)
+    {
+        await Task.WhenAll(
+            InjectAsync(hostFaults, random.Fork()),
+            InjectAsync(Draw(FaultKind.Network, random.Next(2)), random.Fork()),
+            InjectAsync(Draw(FaultKind.Operation, 2), random.Fork())
+        );
+        await random.DelayAsync(0, 3);
     }
 
     List<Fault> Draw(FaultKind kind, int count)
@@ -33,12 +47,18 @@ sealed class FaultSchedule(ChaosCluster cluster, Load load, Random random)
         List<Fault> drawn = [];
         for (var i = 0; i < count; i++)
         {
-            if (remaining.GetValueOrDefault(kind) is not { Count: > 0 })
-                remaining[kind] = new(random.Shuffled(cluster.Options.Faults.Where(fault => Applies(fault, kind))));
-            if (remaining[kind].TryDequeue(out var fault))
-                drawn.Add(fault);
+            if (!remaining.Exists(CanRun))
+                remaining.AddRange(
+                    random.Shuffled(cluster.Options.Faults.Where(fault => Applies(fault, kind)).Except(remaining))
+                );
+            if (remaining.Find(CanRun) is not { } next)
+                break;
+            remaining.Remove(next);
+            drawn.Add(next);
         }
         return drawn;
+
+        bool CanRun(Fault fault) => fault.Kind == kind && (load.IsAuthenticated || !fault.NeedsAuthentication);
     }
 
     bool Applies(Fault fault, FaultKind kind) =>

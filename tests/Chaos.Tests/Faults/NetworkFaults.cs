@@ -10,6 +10,22 @@ static class NetworkFaults
         await FilterAsync(fault, Drop, (from, to) => side.Contains(from) != side.Contains(to));
     }
 
+    /// <summary>Isolates a member, and asks it about a write that the others have acknowledged since.</summary>
+    public static async Task QueryStaleMemberAsync(Injection fault)
+    {
+        var stale = await fault.ChooseHostAsync();
+        var writer = new Client(fault.Cluster, Users.App, fault.Random.Fork())
+        {
+            Home = fault.Random.Pick([.. fault.Cluster.Hosts.Except([stale])]),
+        };
+        await FilterAsync(
+            fault,
+            Drop,
+            (from, to) => from == stale || to == stale,
+            () => KeyRequests.ReadAfterWriteAsync(writer, stale)
+        );
+    }
+
     /// <summary>Drops a host's packets in one direction, or only the connections that are opened to it.</summary>
     public static async Task PartitionOneWayAsync(Injection fault)
     {
@@ -34,7 +50,13 @@ static class NetworkFaults
             true
         );
 
-    static async Task FilterAsync(Injection fault, string rule, Func<Host, Host, bool> isAffected)
+    /// <param name="meanwhile">What happens until the network heals, or <c>null</c> to wait for a random time.</param>
+    static async Task FilterAsync(
+        Injection fault,
+        string rule,
+        Func<Host, Host, bool> isAffected,
+        Func<Task>? meanwhile = null
+    )
     {
         var hosts = fault.Cluster.Hosts;
         var links = hosts
@@ -44,7 +66,7 @@ static class NetworkFaults
         fault.Note($"{rule} on {string.Join(' ', links.Select(link => $"{link.From}>{link.To}"))}");
         foreach (var (from, to) in links)
             await fault.Cluster.Network.FilterAsync(from.Index, to.Index, rule);
-        await fault.HoldAsync();
+        await (meanwhile?.Invoke() ?? fault.HoldAsync());
         await fault.Cluster.Network.HealAsync();
     }
 }

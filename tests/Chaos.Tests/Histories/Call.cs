@@ -31,6 +31,9 @@ sealed class Call(string user, string member, IMessage request, IMessage? respon
     /// <summary>Whether the client had a connection on which it could send the request.</summary>
     public bool WasSent { get; init; } = true;
 
+    /// <summary>Whether a range was read with RangeStream. The response is then the sum of its chunks.</summary>
+    public bool IsStreamed { get; init; }
+
     public string Keyspace => Users.KeyspaceOf(user);
 
     /// <summary>The revision in the header of the response, or 0.</summary>
@@ -43,14 +46,23 @@ sealed class Call(string user, string member, IMessage request, IMessage? respon
         : Outcome.Rejected;
 
     public bool IsLinearizable =>
-        request is PutRequest or DeleteRangeRequest or TxnRequest or RangeRequest { Serializable: false };
+        request is TxnRequest txn
+            ? !txn.Success.Concat(txn.Failure).All(operation => operation.RequestRange is { Serializable: true })
+            : request is PutRequest or DeleteRangeRequest or RangeRequest { Serializable: false };
+
+    public bool IsReadOnlyTransaction =>
+        request is TxnRequest txn
+        && txn.Success.Concat(txn.Failure).All(operation => operation.RequestRange is not null);
+
+    /// <summary>Whether a transaction would have written if its comparison had held, and wrote nothing.</summary>
+    public bool IsFailedSwap => response is TxnResponse { Succeeded: false } && !IsReadOnlyTransaction && !ChangedKeys;
 
     /// <summary>Whether the response reports that this request created its revision.</summary>
     public bool ChangedKeys => ReportsChange(response);
 
     public override string ToString() =>
         $"{Start.TotalSeconds:F3}-{End.TotalSeconds:F3} {user}@{member} {request.Descriptor.Name}"
-        + $" {MessageText.Of(request)} -> "
+        + $"{(IsStreamed ? " (streamed)" : "")} {MessageText.Of(request)} -> "
         + (response is null ? $"{Outcome}: {Status.StatusCode}: {Status.Detail}" : MessageText.Of(response));
 
     static bool IsIndefinite(StatusCode code) =>

@@ -1,6 +1,6 @@
 namespace Chaos.Tests;
 
-/// <summary>The users of a run, which authenticate with certificates.</summary>
+/// <summary>The names in the clients' certificates, which identify users once authentication is enabled.</summary>
 static class Users
 {
     public const string Root = "root";

@@ -34,6 +34,8 @@ sealed class Connection(
         .DistinctBy(method => method.InputType)
         .ToDictionary(method => method.InputType, Bind);
 
+    static readonly Method<IMessage, IMessage> RangeStream = Bind(KV.Descriptor.FindMethodByName("RangeStream"));
+
     // With an HttpClient, the channel has no reconnect backoff, so it reaches a member in its first millisecond.
     readonly GrpcChannel channel = GrpcChannel.ForAddress(
         url,
@@ -49,15 +51,18 @@ sealed class Connection(
     );
 
     /// <summary>Calls the method that takes this type of request. Of a stream, it keeps the last response.</summary>
-    public async Task<Call> CallAsync(IMessage request, TimeSpan? timeout = null)
+    /// <param name="isStreamed">Whether to read a range with RangeStream, and to join its chunks.</param>
+    public async Task<Call> CallAsync(IMessage request, TimeSpan? timeout = null, bool isStreamed = false)
     {
+        var method = isStreamed ? RangeStream : Methods[request.Descriptor];
         var start = history.Now;
-        var (response, status) = await SendAsync(request, timeout ?? DefaultTimeout);
+        var (response, status) = await SendAsync(method, request, timeout ?? DefaultTimeout);
         var call = new Call(user, member(), request, response)
         {
             Start = start,
             End = history.Now,
             Status = new(status.StatusCode, status.Detail),
+            IsStreamed = isStreamed,
             WasSent =
                 status.DebugException
                     is not HttpRequestException
@@ -71,12 +76,19 @@ sealed class Connection(
 
     /// <summary>Watches until the time has passed, the watch is canceled or the stream fails.</summary>
     /// <param name="onResponse">Returns whether to request a progress notification.</param>
-    public async Task WatchAsync(WatchCreateRequest request, TimeSpan duration, Func<WatchResponse, bool> onResponse)
+    /// <param name="requiresLeader">Whether the watch ends if the member has no leader, as kube-apiserver's do.</param>
+    public async Task WatchAsync(
+        WatchCreateRequest request,
+        TimeSpan duration,
+        Func<WatchResponse, bool> onResponse,
+        bool requiresLeader = false
+    )
     {
         var record = new WatchRecord(user, request, history.Now);
         history.Watches.Enqueue(record);
         using var end = new CancellationTokenSource(duration);
-        using var stream = new Watch.WatchClient(channel).Watch(cancellationToken: end.Token);
+        Metadata headers = requiresLeader ? [new("hasleader", "true")] : [];
+        using var stream = new Watch.WatchClient(channel).Watch(headers, cancellationToken: end.Token);
         try
         {
             await stream.RequestStream.WriteAsync(new() { CreateRequest = request }, end.Token);
@@ -111,16 +123,24 @@ sealed class Connection(
         return new(MethodType.ServerStreaming, method.Service.FullName, method.Name, marshaller, marshaller);
     }
 
-    async Task<(IMessage?, Status)> SendAsync(IMessage request, TimeSpan timeout)
+    static IMessage Combine(List<IMessage> responses)
+    {
+        if (responses[^1] is not RangeStreamResponse)
+            return responses[^1];
+        var whole = new RangeResponse();
+        foreach (var chunk in responses.Cast<RangeStreamResponse>())
+            whole.MergeFrom(chunk.RangeResponse);
+        return whole;
+    }
+
+    async Task<(IMessage?, Status)> SendAsync(Method<IMessage, IMessage> method, IMessage request, TimeSpan timeout)
     {
         var options = new CallOptions(deadline: DateTime.UtcNow + timeout);
-        using var call = channel
-            .CreateCallInvoker()
-            .AsyncServerStreamingCall(Methods[request.Descriptor], null, options, request);
+        using var call = channel.CreateCallInvoker().AsyncServerStreamingCall(method, null, options, request);
         try
         {
-            return await call.ResponseStream.ReadAllAsync().LastOrDefaultAsync() is { } response
-                ? (response, Status.DefaultSuccess)
+            return await call.ResponseStream.ReadAllAsync().ToListAsync() is [_, ..] responses
+                ? (Combine(responses), Status.DefaultSuccess)
                 : (null, new(StatusCode.Unknown, "The stream ended without a response."));
         }
         catch (RpcException e)

@@ -35,9 +35,9 @@ sealed class Client(ChaosCluster cluster, string user, Random random)
 
     public Connection Connect() => cluster.Connect(Home ?? random.Pick(cluster.Hosts), user);
 
-    public async Task<Call> CallAsync(IMessage request, TimeSpan? timeout = null)
+    public async Task<Call> CallAsync(IMessage request, TimeSpan? timeout = null, bool isStreamed = false)
     {
-        var call = await Connect().CallAsync(request, timeout);
+        var call = await Connect().CallAsync(request, timeout, isStreamed);
         Revision = Math.Max(Revision, call.Revision);
         if (call.Response is null)
             await random.DelayAsync(0.02, 0.2);

@@ -1,10 +1,14 @@
 using Google.Protobuf;
+using Testing.Load;
 
 namespace Chaos.Tests;
 
 /// <summary>Reads and writes keys without leases. Each method is one step of a client.</summary>
 static class KeyRequests
 {
+    /// <summary>More rows than the store returns without reserving memory, and several chunks of a stream.</summary>
+    const int PageSize = 120;
+
     public static async Task WriteAsync(Client client)
     {
         var random = client.Random;
@@ -25,7 +29,7 @@ static class KeyRequests
 
     public static async Task ReadAsync(Client client)
     {
-        await client.CallAsync(NewRead(client));
+        await ReadWithAnyMethodAsync(client, NewRead(client));
         await client.Random.DelayAsync(0, 0.015 * client.Cluster.Hosts.Count);
     }
 
@@ -33,7 +37,10 @@ static class KeyRequests
     public static async Task ReadLocallyAsync(Client client)
     {
         var read = new RangeRequest(NewRead(client)) { Serializable = true };
-        await client.CallAsync(client.User == Users.Root && client.Random.OneIn(3) ? new StatusRequest() : read);
+        if (client.User == Users.Root && client.Random.OneIn(3))
+            await client.CallAsync(new StatusRequest());
+        else
+            await ReadWithAnyMethodAsync(client, read);
         await client.Random.DelayAsync(0, 0.02 * client.Cluster.Hosts.Count);
     }
 
@@ -50,15 +57,69 @@ static class KeyRequests
         }
     }
 
+    /// <summary>
+    /// Writes a key through one member, and then asks another about it in each way that can bypass the log. The swap
+    /// expects the new revision, so it fails on a member that answers without having the write.
+    /// </summary>
+    public static async Task ReadAfterWriteAsync(Client writer, Host other)
+    {
+        var timeout = TimeSpan.FromSeconds(1);
+        var read = new RangeRequest { Key = AnyRegister(writer.Random) };
+        // The attempts outlast an election, but another fault can leave the writer without a quorum.
+        for (var attempt = 0; attempt < 4; attempt++)
+        {
+            var put = await writer.CallAsync(Client.NewPut(read.Key), timeout);
+            if (put.Response is null)
+                continue;
+            var member = writer.Cluster.Connect(other, writer.User);
+            await Task.WhenAll(
+                member.CallAsync(read, timeout),
+                member.CallAsync(read, timeout, isStreamed: writer.Cluster.Options.IsStore),
+                member.CallAsync(InTransaction(read, writer.Random), timeout),
+                member.CallAsync(
+                    ApiServerRequests.Update(read.Key, Client.NewPut(read.Key).Value, put.Revision),
+                    timeout
+                )
+            );
+            return;
+        }
+    }
+
     static ByteString AnyRegister(Random random) => Keys.Register(random.Next(Keys.RegisterCount));
+
+    /// <summary>Range, RangeStream and Txn each decide on their own whether to wait for the leader.</summary>
+    static Task<Call> ReadWithAnyMethodAsync(Client client, RangeRequest read) =>
+        client.Random.Next(4) switch
+        {
+            0 when read.Revision == 0 => client.CallAsync(InTransaction(read, client.Random)),
+            1 when client.Cluster.Options.IsStore => client.CallAsync(read, isStreamed: true),
+            _ => client.CallAsync(read),
+        };
+
+    static TxnRequest InTransaction(RangeRequest read, Random random) =>
+        new()
+        {
+            Compare = { IsOftenWritten(random) },
+            Success = { new RequestOp { RequestRange = read } },
+            Failure = { new RequestOp { RequestRange = new(read) { KeysOnly = true } } },
+        };
+
+    static Compare IsOftenWritten(Random random) =>
+        new()
+        {
+            Key = AnyRegister(random),
+            Result = Compare.Types.CompareResult.Greater,
+            Version = random.Next(10),
+        };
 
     static RangeRequest NewRead(Client client)
     {
         var random = client.Random;
-        var read = random.Next(10) switch
+        var read = random.Next(30) switch
         {
-            < 5 => new RangeRequest { Key = AnyRegister(random) },
-            < 9 => new RangeRequest(Keys.Registers.Read()) { Limit = random.Next(Keys.RegisterCount) },
+            < 15 => new RangeRequest { Key = AnyRegister(random) },
+            < 27 => new RangeRequest(Keys.Registers.Read()) { Limit = random.Next(Keys.RegisterCount) },
+            27 => new RangeRequest(Keys.All.Read()) { Limit = PageSize },
             _ => new RangeRequest(Keys.All.Read()) { CountOnly = true },
         };
         if (random.OneIn(4))
@@ -71,16 +132,10 @@ static class KeyRequests
     {
         var half = Keys.RegisterCount / 2;
         var upperHalf = new DeleteRangeRequest { Key = Keys.Register(half), RangeEnd = Keys.Registers.End };
-        var isOftenWritten = new Compare
-        {
-            Key = AnyRegister(random),
-            Result = Compare.Types.CompareResult.Greater,
-            Version = random.Next(10),
-        };
         RequestOp Put(int first) => new() { RequestPut = Client.NewPut(Keys.Register(first + random.Next(half))) };
         return new()
         {
-            Compare = { isOftenWritten },
+            Compare = { IsOftenWritten(random) },
             Success =
             {
                 Put(0),
@@ -95,23 +150,23 @@ static class KeyRequests
         };
     }
 
-    /// <summary>Updates a key as Kubernetes does, and retries on any member if the outcome is unknown.</summary>
+    /// <summary>
+    /// Creates, updates or deletes a key as Kubernetes does, and retries on any member if the outcome is unknown. Like
+    /// kube-apiserver's cache, the read can be stale, and a member without a quorum then still receives the swap.
+    /// </summary>
     static async Task CompareAndSwapAsync(Client client)
     {
-        var read = new RangeRequest { Key = AnyRegister(client.Random) };
-        if ((await client.CallAsync(read)).Response is not RangeResponse current)
+        var read = new RangeRequest { Key = AnyRegister(client.Random), Serializable = client.Random.OneIn(2) };
+        if (client.Random.OneIn(4))
+            read.Revision = Math.Max(1, client.Revision - client.Random.Next(100));
+        if ((await client.CallAsync(read)).Response is not RangeResponse cached)
             return;
-        var isUnchanged = new Compare
+        var value = Client.NewPut(read.Key).Value;
+        var swap = cached.Kvs switch
         {
-            Key = read.Key,
-            Target = Compare.Types.CompareTarget.Mod,
-            ModRevision = current.Kvs.SingleOrDefault()?.ModRevision ?? 0,
-        };
-        var swap = new TxnRequest
-        {
-            Compare = { isUnchanged },
-            Success = { new RequestOp { RequestPut = Client.NewPut(read.Key) } },
-            Failure = { new RequestOp { RequestRange = read } },
+            [var known] when client.Random.OneIn(5) => ApiServerRequests.Delete(read.Key, known.ModRevision),
+            [var known] => ApiServerRequests.Update(read.Key, value, known.ModRevision),
+            _ => ApiServerRequests.Create(read.Key, value),
         };
         if ((await client.CallAsync(swap)).Outcome == Outcome.Unknown)
             await new Client(client.Cluster, client.User, client.Random).CallAsync(swap);

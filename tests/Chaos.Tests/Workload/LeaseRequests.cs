@@ -6,11 +6,13 @@ namespace Chaos.Tests;
 /// <summary>Uses leases and locks. Each method is one step of a client, with a new lease.</summary>
 static class LeaseRequests
 {
-    /// <summary>Renews a lease for a while, and then revokes or abandons it.</summary>
+    /// <summary>Queries a lease, renews it for a while, and then revokes or abandons it.</summary>
     public static async Task HoldLeaseAsync(Client client)
     {
         if (await GrantAsync(client) is not { } lease)
             return;
+        if (client.Cluster.Options.IsStore)
+            await client.CallAsync(new LeaseTimeToLiveRequest { ID = lease, Keys = client.Random.OneIn(2) });
         for (var renewals = client.Random.Next(4); renewals > 0; renewals--)
         {
             await client.Random.DelayAsync(0, 1.5);

@@ -23,29 +23,38 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
     /// <summary>The number of the gate whose permission was changed last.</summary>
     public int Gate { get; set; }
 
+    public bool IsAuthenticated { get; private set; }
+
     public async Task StartAsync()
     {
-        await EnableAuthenticationAsync();
+        if (cluster.Options.Authentication == Authentication.On)
+            await EnableAuthenticationAsync();
         await App.StartAsync();
         foreach (var host in cluster.Hosts)
         {
             App.Clients.Start(Users.App, KeyRequests.WriteAsync, host);
             App.Clients.Start(Users.App, KeyRequests.ReadAsync, host);
             App.Clients.Start(Users.Root, KeyRequests.ReadLocallyAsync, host);
-            App.Clients.Start(Users.Guest, ProbePermissionsAsync, host);
         }
+        if (IsAuthenticated)
+            await StartRestrictedClientsAsync();
         if (!cluster.Options.IsStore)
             return;
-        await AddUserAsync(Users.Agent, Users.AgentRole);
         cluster.StartAgents();
         App.Clients.Start(Users.Root, BackupRestores.ObserveAsync);
-        await AddTenantAsync();
-        await AddTenantAsync();
         App.Clients.Start(Users.Root, async client =>
         {
             await Administrator.StepAsync(client);
             await client.Random.DelayAsync(1, 4);
         });
+    }
+
+    /// <summary>Enables authentication under load. The certificates of the clients then identify them.</summary>
+    public async Task AuthenticateAsync()
+    {
+        cluster.History.Note("Enabling authentication");
+        await EnableAuthenticationAsync();
+        await StartRestrictedClientsAsync();
     }
 
     public async Task AddTenantAsync()
@@ -58,6 +67,18 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(Keyspaces.Select(keyspace => keyspace.DisposeAsync().AsTask()));
+
+    /// <summary>Starts the guest and the tenants, which only authentication tells apart from other clients.</summary>
+    async Task StartRestrictedClientsAsync()
+    {
+        foreach (var host in cluster.Hosts)
+            App.Clients.Start(Users.Guest, ProbePermissionsAsync, host);
+        if (!cluster.Options.IsStore)
+            return;
+        await AddTenantAsync();
+        await AddTenantAsync();
+        Administrator.ManagesTenants = true;
+    }
 
     async Task ProbePermissionsAsync(Client guest)
     {
@@ -81,8 +102,11 @@ sealed class Load(ChaosCluster cluster, Random random) : IAsyncDisposable
             await AddUserAsync(user, role: user);
         }
         await root.RetryAsync(new AuthRoleGrantPermissionRequest { Name = Users.App, Perm = allKeys });
+        if (cluster.Options.IsStore)
+            await AddUserAsync(Users.Agent, Users.AgentRole);
         await root.RetryAsync(new AuthEnableRequest());
         await cluster.WaitUntilHealthyAsync(cluster.Hosts);
+        IsAuthenticated = true;
     }
 
     async Task AddUserAsync(string user, string role)

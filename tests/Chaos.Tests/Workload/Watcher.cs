@@ -21,14 +21,19 @@ sealed class Watcher(Prefix prefix)
         };
         await client
             .Connect()
-            .WatchAsync(request, random.Seconds(0.2, 6), response =>
-            {
-                if (response.Canceled)
-                    next = response.CompactRevision;
-                else if (!response.Created)
-                    next = WatchCheck.PositionAfter(response) + 1;
-                return random.OneIn(10);
-            });
+            .WatchAsync(
+                request,
+                random.Seconds(0.2, 6),
+                response =>
+                {
+                    if (response.Canceled)
+                        next = response.CompactRevision;
+                    else if (!response.Created)
+                        next = WatchCheck.PositionAfter(response) + 1;
+                    return random.OneIn(10);
+                },
+                requiresLeader: random.OneIn(2)
+            );
         await random.DelayAsync(0, 0.1);
     }
 }
