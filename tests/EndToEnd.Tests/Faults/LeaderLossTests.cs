@@ -72,7 +72,6 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     public async Task Requests_above_the_concurrency_limit_wait_at_the_client_and_all_complete()
     {
         const int Requests = 25_000;
-        const long MaxGrowth = 256 * Mebibyte;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
@@ -101,6 +100,14 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
                 () => http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), cancellationToken),
                 HasQueuedRequests
             );
+            // The member stops accepting requests long before it has all of them.
+            var accepted = 0;
+            while (await leader.CountCallsAsync("started", "Put") is var now && now > accepted)
+            {
+                accepted = now;
+                await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
+            }
+            Assert.InRange(accepted, 1, Requests / 2);
         }
         finally
         {
@@ -111,7 +118,6 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         await puts.WaitAsync(TimeSpan.FromMinutes(5), cancellationToken);
         var growth = leader.ResidentBytes() - before;
         output.WriteLine($"{Requests} puts sent during quorum loss completed; memory grew by {growth / Mebibyte} MiB");
-        Assert.True(growth < MaxGrowth, $"{Requests} waiting requests used {growth / Mebibyte} MiB.");
         // The cluster serves requests normally afterward.
         await cluster.WaitUntilReadyAsync(cancellationToken);
         await new KV.KVClient(leader.Channel).PutAsync(

@@ -16,7 +16,10 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
     const long Mebibyte = 1 << 20;
     const int Readers = 20;
     const int ValueBytes = 10_000;
-    const long MaxGrowth = 256 * Mebibyte;
+    const int NormalStoreMebibytes = 48;
+
+    /// <summary>A third of the size of all responses. The soak's larger store must not need more.</summary>
+    const long MaxGrowth = Readers * NormalStoreMebibytes * Mebibyte / 3;
 
     const string Json = "JSON";
 
@@ -24,7 +27,7 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    static long StoreBytes => Selection.Size(normal: 48, soak: 512) * Mebibyte;
+    static long StoreBytes => Selection.Size(normal: NormalStoreMebibytes, soak: 512) * Mebibyte;
 
     [Fact]
     public async Task Twenty_concurrent_full_range_reads_use_bounded_memory()

@@ -13,10 +13,11 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
     const long Mebibyte = 1024 * 1024;
 
     [Fact]
-    public async Task Ten_thousand_idle_watchers_use_less_than_20_MiB()
+    public async Task Idle_watchers_have_no_buffers_of_their_own()
     {
         const int Streams = 10;
         const int WatchersPerStream = 1000;
+        const int SmallBufferBytes = 4096;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         // Warm up first, so that the measurement excludes the memory that is allocated once for code and pools.
@@ -29,7 +30,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
         var cost = cluster[0].ResidentBytes() - before;
         streams.ForEach(stream => stream.Dispose());
         output.WriteLine($"{Streams * WatchersPerStream} idle watchers: {cost / Mebibyte} MiB");
-        Assert.True(cost < 20 * Mebibyte, $"10,000 idle watchers used {cost / Mebibyte} MiB.");
+        Assert.InRange(cost / (Streams * WatchersPerStream), long.MinValue, SmallBufferBytes - 1);
     }
 
     [Fact]
@@ -50,7 +51,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
                 + $" stalled watcher"
         );
         Assert.True(
-            with < before + (32 * Mebibyte),
+            with - before < Puts * ValueBytes / 4,
             $"A stalled watcher grew the live heap from {before / Mebibyte} to {with / Mebibyte} MiB."
         );
 

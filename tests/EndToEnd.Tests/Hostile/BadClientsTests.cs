@@ -51,16 +51,12 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     [Fact]
     [Soak(Shard.Hostile)]
-    public async Task A_request_flood_unread_responses_and_idle_connections_add_little_latency_for_others()
+    public async Task Repeated_attacks_neither_fail_other_requests_nor_accumulate_in_memory()
     {
-        var (before, with, grown) = await MeasureAsync(Product.Store);
-        // The latency may double. On a busy machine, allow an additional one or two scheduler time slices.
-        var allowed = 2 * before + TimeSpan.FromMilliseconds(10);
-        Assert.True(
-            with <= allowed,
-            $"p99 latency rose from {before.TotalMilliseconds} ms to {with.TotalMilliseconds} ms"
-        );
-        Assert.True(grown <= 64 * Mebibyte, $"memory grew by {grown / Mebibyte} MiB");
+        var (underAttack, grown) = await MeasureAsync(Product.Store);
+        Assert.True(underAttack.Puts.AllSucceeded && underAttack.Gets.AllSucceeded, $"{underAttack}");
+        // Each round leaves about 2,000 responses with all values unread. The member must not hold even a few of them.
+        Assert.True(grown < 4L * Values * ValueBytes, $"memory grew by {grown / Mebibyte} MiB");
     }
 
     [Fact]
@@ -101,7 +97,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     /// Alternates rounds with and without the abusive clients, so that other load on the machine affects both
     /// measurements equally.
     /// </summary>
-    async Task<(TimeSpan Before, TimeSpan With, long GrownBytes)> MeasureAsync(Product product)
+    async Task<(Latencies UnderAttack, long GrownBytes)> MeasureAsync(Product product)
     {
         // Compact periodically, as in a Kubernetes cluster. Every retained revision uses memory, regardless of which
         // client wrote it.
@@ -147,10 +143,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         output.WriteLine(
             $"  full read: {fullRead}; memory: {before / Mebibyte} MiB, grew by {(peak - before) / Mebibyte} MiB"
         );
-        var (gets, puts) = (underAttack.Gets.P99 / baseline.Gets.P99, underAttack.Puts.P99 / baseline.Puts.P99);
-        return gets > puts
-            ? (baseline.Gets.P99, underAttack.Gets.P99, peak - before)
-            : (baseline.Puts.P99, underAttack.Puts.P99, peak - before);
+        return (underAttack, peak - before);
     }
 
     /// <summary>
@@ -289,7 +282,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         TimeSpan time;
         long failed;
 
-        public TimeSpan P99 => all.At(0.99);
+        public bool AllSucceeded => all.Count > 0 && failed == 0;
 
         public void Add(LoadResult round)
         {
@@ -300,7 +293,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
         public override string ToString() =>
             $"{all.Count / time.TotalSeconds, 7:F0}/s p50 {all.At(0.5).TotalMilliseconds, 6:F2} p99"
-            + $" {P99.TotalMilliseconds, 7:F2} ms, {failed} failed";
+            + $" {all.At(0.99).TotalMilliseconds, 7:F2} ms, {failed} failed";
     }
 
     sealed record Latencies

@@ -15,6 +15,7 @@ public sealed partial class RecoverTests
     [Fact]
     public async Task Recover_finds_the_most_up_to_date_directory_and_recovers_from_it_after_confirmation()
     {
+        var started = DateTimeOffset.UtcNow;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         // The lagging member must be a follower, so that it only lacks log entries. A killed leader would also have a
         // different term than the other members.
@@ -26,7 +27,7 @@ public sealed partial class RecoverTests
         await PutAsync(leader, 50);
         leader.Kill();
         var written = DateTimeOffset.FromUnixTimeMilliseconds(await LastWriteAsync(ahead));
-        Assert.InRange(DateTimeOffset.UtcNow - written, TimeSpan.Zero, TimeSpan.FromSeconds(30));
+        Assert.InRange(written, started, DateTimeOffset.UtcNow);
         // Restarting a member that has no quorum must not change its last write time.
         ahead.Kill();
         ahead.Start();

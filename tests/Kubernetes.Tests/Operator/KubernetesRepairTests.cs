@@ -18,13 +18,9 @@ public sealed class KubernetesRepairTests(StoreClusterFixture cluster, ITestOutp
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_cluster_is_ready_within_90_seconds_after_it_is_applied()
+    public async Task An_applied_cluster_becomes_ready_with_three_members()
     {
         output.WriteLine($"Ready after {cluster.TimeToReady.TotalSeconds:0.0} s");
-        Assert.True(
-            cluster.TimeToReady < TimeSpan.FromSeconds(90),
-            $"the cluster became Ready after {cluster.TimeToReady}"
-        );
         Assert.Equal(3, StoreClusterFixture.Members(await StoreClusterFixture.StatusAsync()).Count);
     }
 

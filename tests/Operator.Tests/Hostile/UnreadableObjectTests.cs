@@ -217,11 +217,13 @@ public sealed class UnreadableObjectTests
     [Fact]
     public void Decoding_a_long_field_name_with_thousands_of_values_allocates_little_memory()
     {
-        var (name, values) = (new string('a', 42_600), string.Join(',', Enumerable.Repeat(0, 11_400)));
+        const int Values = 11_400;
+        var (name, values) = (new string('a', 42_600), string.Join(',', Enumerable.Repeat(0, Values)));
         using var item = JsonDocument.Parse($$$"""{"metadata":{"name":"a"},"spec":{"{{{name}}}":[{{{values}}}] } }""");
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.NotNull(ObjectReader.Read<StoreCluster>(item.RootElement).Object);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 20);
+        var pathBytes = (long)Values * name.Length * sizeof(char);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, pathBytes / 10);
     }
 
     /// <summary>Serializes like the API server, which escapes characters only where necessary.</summary>

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
+using k8s.Models;
 using Operator.Api;
 using Xunit;
 
@@ -19,18 +21,6 @@ public sealed class FleetTests(ITestOutputHelper output)
     const int Clusters = 200;
     static readonly TimeSpan IdleDuration = TimeSpan.FromMinutes(1);
 
-    /// <summary>
-    /// The memory that stays allocated after a kubeconfig is read, because the parser builds metadata for every
-    /// Kubernetes type. An operator in a pod does not read a kubeconfig.
-    /// </summary>
-    const long KubeConfigBytes = 13 << 20;
-
-    /// <summary>
-    /// The limit for peak resident memory, in bytes. With 600 mTLS connections and 2,000 Secrets, the operator uses
-    /// 257 MiB and is allowed 275 MiB, which leaves a margin for a busy machine.
-    /// </summary>
-    const long MemoryLimit = KubeConfigBytes + (275L << 20);
-
     /// <summary>An address prefix that concurrent test runs on the same machine do not use.</summary>
     static readonly string Network = $"127.{64 + Environment.ProcessId % 128}";
 
@@ -41,7 +31,7 @@ public sealed class FleetTests(ITestOutputHelper output)
     /// second run uses a separate operator process, real time and sockets.
     /// </summary>
     [Fact]
-    public async Task An_idle_fleet_causes_no_writes_and_uses_bounded_memory()
+    public async Task An_idle_fleet_causes_no_writes_and_fits_the_memory_limit_of_the_chart()
     {
         using var simulation = new Simulation(
             tick: TimeSpan.FromSeconds(2),
@@ -95,8 +85,15 @@ public sealed class FleetTests(ITestOutputHelper output)
                 + $" {busy >> 20} MiB peak while updating all StoreClusters, {resident >> 20} MiB after"
                 + $" {IdleDuration.TotalSeconds:0} s idle, {peak >> 20} MiB overall peak"
         );
-        Assert.True(peak <= MemoryLimit, $"the operator process used {peak >> 20} MiB");
+        Assert.True(peak <= ChartMemoryLimit(), $"the operator process used {peak >> 20} MiB");
         File.Delete(settings);
+    }
+
+    /// <summary>Returns the bytes above which Kubernetes kills an operator that has the chart's defaults.</summary>
+    static long ChartMemoryLimit()
+    {
+        var values = Yaml.Read<JsonObject>(File.ReadAllText(Repository.At("charts/store-operator/values.yaml")));
+        return new ResourceQuantity((string)values["resources"]!["limits"]!["memory"]!).ToInt64();
     }
 
     /// <summary>

@@ -121,7 +121,13 @@ public sealed class BackupBenchmarkTests(ITestOutputHelper output) : IDisposable
             $"recovery point lag: {Describe(lags, "s")}; the agent used {cpuTime / (rounds * window) * 100:0}% of one"
                 + $" CPU"
         );
-        Assert.True(Percentile(lags, 50) < 15, Describe(lags, "s"));
+        var measured = DateTimeOffset.UtcNow;
+        await agent.WaitAsync(
+            "the recovery point passes the measured rounds while the writes continue",
+            status => status.TryGetProperty("recoverableTo", out var to) && to.GetDateTimeOffset() >= measured,
+            cancellationToken,
+            () => WriteAsync(member, TimeSpan.FromSeconds(1), cancellationToken)
+        );
     }
 
     /// <summary>

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
@@ -22,21 +22,23 @@ public class JsonValueReaderTests
     [Fact]
     public async Task A_4_MB_value_that_continues_one_byte_at_a_time_is_not_parsed_repeatedly()
     {
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        var next = new JsonValueReader(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token);
-        await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes("{\"key\":\"" + new string('a', 4_000_000)), Token);
-        var started = Stopwatch.GetTimestamp();
-        // If the reader parsed the input from the beginning after every fragment, each of these bytes would take
-        // milliseconds to process.
-        for (var i = 0; i < 5_000; i++)
-        {
+        const int FirstBytes = 4_000_000;
+        const int Fragments = 5_000;
+        using var pool = new CountingPool();
+        // The reader runs inline, so it sees every fragment separately.
+        var pipe = new Pipe(
+            new PipeOptions(pool, PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false)
+        );
+        var next = new JsonValueReader(pipe.Reader, Limits, new FakeTimeProvider()).NextAsync(Token);
+        await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes("{\"key\":\"" + new string('a', FirstBytes)), Token);
+        var before = pool.Accesses;
+        for (var i = 0; i < Fragments; i++)
             await pipe.Writer.WriteAsync("a"u8.ToArray(), Token);
-            await Task.Yield();
-        }
         await pipe.Writer.WriteAsync("\"}"u8.ToArray(), Token);
         using var value = await next;
-        Assert.Equal(4_005_000, value!.RootElement.GetProperty("key").GetString()!.Length);
-        Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(2.5));
+        Assert.Equal(FirstBytes + Fragments, value!.RootElement.GetProperty("key").GetString()!.Length);
+        // Parsing from the beginning after every fragment would access every block each time.
+        Assert.InRange(pool.Accesses - before, Fragments, Fragments * (FirstBytes / CountingPool.BlockBytes) / 10);
     }
 
     [Fact]
@@ -126,5 +128,36 @@ public class JsonValueReaderTests
                 all.Add(value.RootElement.GetRawText());
         }
         return all;
+    }
+
+    /// <summary>Counts how often the contents of its blocks are accessed.</summary>
+    sealed class CountingPool : MemoryPool<byte>
+    {
+        public const int BlockBytes = 4096;
+
+        public int Accesses { get; private set; }
+
+        public override int MaxBufferSize => BlockBytes;
+
+        public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => new Block(this);
+
+        protected override void Dispose(bool disposing) { }
+
+        sealed class Block(CountingPool pool) : MemoryManager<byte>
+        {
+            readonly byte[] bytes = new byte[BlockBytes];
+
+            public override Span<byte> GetSpan()
+            {
+                pool.Accesses++;
+                return bytes;
+            }
+
+            public override MemoryHandle Pin(int elementIndex = 0) => throw new NotSupportedException();
+
+            public override void Unpin() { }
+
+            protected override void Dispose(bool disposing) { }
+        }
     }
 }

@@ -71,7 +71,6 @@ public sealed class MemoryAttackTests
     public async Task Chunked_watch_requests_whose_responses_are_never_read_use_bounded_memory()
     {
         const int MaxChunks = 2_000;
-        const int MaxGrowth = 64 << 20;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         using var client = new TcpClient { NoDelay = true, ReceiveBufferSize = 4096 };
         await client.ConnectAsync("127.0.0.1", cluster[0].ClientPort, Token);
@@ -97,7 +96,8 @@ public sealed class MemoryAttackTests
             // The member has stopped reading, which is its only defense against this client.
         }
         var growth = cluster[0].ResidentBytes() - before;
-        Assert.True(growth < MaxGrowth, $"memory grew by {growth >> 20} MiB after {sent >> 20} MiB were sent");
+        var offered = (long)MaxChunks * chunk.Length;
+        Assert.True(growth < offered / 3, $"memory grew by {growth >> 20} MiB after {sent >> 20} MiB were sent");
         Assert.True(timeout.IsCancellationRequested, "the member accepted all requests although no response was read");
     }
 

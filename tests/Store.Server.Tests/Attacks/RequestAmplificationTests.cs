@@ -20,6 +20,10 @@ public sealed class RequestAmplificationTests
 {
     const int Requests = 10;
     const int Parts = 1_000_000;
+
+    /// <summary>The least that a deserialized part takes: an empty object and the reference to it.</summary>
+    const long ObjectBytes = 32;
+
     const string TooManyOperationsError = "etcdserver: too many operations in txn request";
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -38,7 +42,7 @@ public sealed class RequestAmplificationTests
             using var response = await http.PostAsync(store.ClientUrl + "/etcdserverpb.KV/Txn", content, Token);
             Assert.Equal(TooManyOperationsError, Assert.Single(response.Headers.GetValues("grpc-message")));
         }
-        Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * 30L << 20);
+        Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * Parts * ObjectBytes);
     }
 
     /// <summary>
@@ -66,7 +70,7 @@ public sealed class RequestAmplificationTests
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var calls = Enumerable.Range(0, Requests).Select(_ => SendAsync()).ToList();
         await Task.WhenAny(calls);
-        Assert.InRange(cluster[0].ResidentBytes() - before, 0, 350L << 20);
+        Assert.InRange(cluster[0].ResidentBytes() - before, 0, (long)Requests * KeyBytes * 2 / 3);
         await cancellation.CancelAsync();
         await Task.WhenAll(calls)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -115,7 +119,7 @@ public sealed class RequestAmplificationTests
             };
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token);
         }
-        Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * 30L << 20);
+        Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * Parts * ObjectBytes);
     }
 
     [Fact]
@@ -134,16 +138,16 @@ public sealed class RequestAmplificationTests
                 StringComparison.Ordinal
             );
         }
-        Assert.InRange(await GetAllocatedBytesAsync(http, store) - before, 0, Requests * 100L << 20);
+        // The bound allows for buffering and indexing the text, but not for deserializing it as well.
+        const long BytesPerCharacter = 35;
+        var allocated = await GetAllocatedBytesAsync(http, store) - before;
+        Assert.InRange(allocated, 0, Requests * text.Length * BytesPerCharacter);
     }
 
     [Fact]
     public async Task Many_unfinished_JSON_requests_use_bounded_memory()
     {
         const int Connections = 100;
-        // The limit allows for one client's share of the memory budget (128 MiB), a 1 MiB buffer for each connection,
-        // and objects that have not been garbage collected yet.
-        const int MaxGrowth = 300 << 20;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var before = cluster[0].ResidentBytes();
         var clients = new List<TcpClient>();
@@ -158,7 +162,13 @@ public sealed class RequestAmplificationTests
         await cancellation.CancelAsync();
         await Task.WhenAll(sending);
         clients.ForEach(client => client.Dispose());
-        Assert.True(growth < MaxGrowth, $"memory grew by {growth >> 20} MiB after {sent.Sum() >> 20} MiB were sent");
+        // The member must not hold all bodies. It may hold one client's share of the memory budget, a buffer for each
+        // connection, and objects that have not been garbage collected yet.
+        var offered = (long)Connections * body.Length;
+        Assert.True(
+            growth < offered * 5 / 6,
+            $"memory grew by {growth >> 20} MiB after {sent.Sum() >> 20} MiB were sent"
+        );
 
         async Task SendAsync(int index)
         {

@@ -65,8 +65,10 @@ public sealed class UnreadResponseTests
     {
         const int Requests = 100;
         await using var store = await MemberProcess.StartSingleAsync();
+        var started = store.Cpu();
         for (var key = 0; key < 60; key++)
             await PutAsync(store.Channel, $"{key}");
+        var storing = store.Cpu() - started;
         using var http = TlsClientTests.Http(null);
         var responses = Enumerable.Range(0, Requests).Select(_ => RequestAllKeysAsync(http, store)).ToList();
         await Task.WhenAny(responses);
@@ -79,7 +81,8 @@ public sealed class UnreadResponseTests
         foreach (var response in responses.Where(each => each.IsCompletedSuccessfully))
             (await response).Dispose();
         await Wait.UntilAsync(async () => await store.CountCallsAsync("handled", "Range") == Requests);
-        Assert.InRange(store.Cpu() - before, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        // Storing processed each value once. Encoding the responses would process it once per request.
+        Assert.InRange(store.Cpu() - before, TimeSpan.Zero, 3 * storing);
         Assert.Equal(0, await store.CountCallsAsync("handled", "Range", "OK"));
     }
 
@@ -129,7 +132,7 @@ public sealed class UnreadResponseTests
     public async Task A_large_event_is_buffered_for_only_a_few_of_the_streams_that_do_not_read_it()
     {
         const int Streams = 150;
-        const int MaxGrowth = 150 << 20;
+        const int UnlimitedBytes = Streams * 3 * ValueBytes;
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
             1,
@@ -153,7 +156,7 @@ public sealed class UnreadResponseTests
         for (var (last, now) = (0L, before); now > last + (1 << 20); (last, now) = (now, cluster[0].ResidentBytes()))
             await Task.Delay(1_000, Token);
         var growth = cluster[0].ResidentBytes() - before;
-        Assert.True(growth < MaxGrowth, $"memory grew by {growth >> 20} MiB");
+        Assert.True(growth < UnlimitedBytes / 2, $"memory grew by {growth >> 20} MiB");
         unread.ForEach(call => call.Dispose());
     }
 

@@ -10,6 +10,9 @@ namespace Store.Server.Tests;
 public sealed class MemoryAfterBurstTests
 {
     const long MiB = 1 << 20;
+    const int Puts = 800;
+    const int ValueBytes = 32 << 10;
+    const long BurstBytes = Puts * ValueBytes;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -20,15 +23,15 @@ public sealed class MemoryAfterBurstTests
         await using var store = await MemberProcess.StartSingleAsync("--snapshot-catchup-entries=10");
         using var channel = GrpcChannel.ForAddress(store.ClientUrl);
         var kv = new KV.KVClient(channel);
-        var (key, value) = (ByteString.CopyFromUtf8("key"), ByteString.CopyFrom(new byte[32 << 10]));
+        var (key, value) = (ByteString.CopyFromUtf8("key"), ByteString.CopyFrom(new byte[ValueBytes]));
         var first = await kv.PutAsync(new() { Key = key, Value = value }, cancellationToken: Token);
         var before = AnonymousBytes(store);
-        await Parallel.ForAsync(0, 800, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) =>
+        await Parallel.ForAsync(0, Puts, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) =>
             await kv.PutAsync(new() { Key = key, Value = value }, cancellationToken: Token)
         );
-        Assert.InRange(AnonymousBytes(store) - before, 40 * MiB, long.MaxValue);
+        Assert.InRange(AnonymousBytes(store) - before, BurstBytes, long.MaxValue);
 
-        for (var polls = 0; AnonymousBytes(store) - before is > 10 * MiB and var growth; polls++)
+        for (var polls = 0; AnonymousBytes(store) - before is > BurstBytes / 2 and var growth; polls++)
         {
             Assert.True(polls < 240, $"{growth / MiB} MiB were not returned");
             await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("lease") }, cancellationToken: Token);

@@ -255,19 +255,34 @@ public class AuthorizationTests
 
     /// <summary>Any user with write access can attach this many keys to a lease and renew it constantly.</summary>
     [Fact]
-    public void Permission_checks_stay_fast_for_a_lease_with_many_keys()
+    public void The_cost_of_a_permission_check_is_not_proportional_to_the_keys_of_a_lease()
     {
+        const int FewKeys = 10;
+        const int ManyKeys = 50_000;
         var auth = AuthMachine.CreateWithAuth().View.Auth;
-        var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
-        for (var i = 0; i < 50_000; i++)
-            lease.Attach(Machine.Text($"b{i}").ToByteArray());
-        var start = Stopwatch.GetTimestamp();
-        for (var i = 0; i < 10_000; i++)
-            Assert.Equal(
-                StoreError.None,
-                Authorization.Check(auth, new("writer", auth.Revision), RequiredAccess.WriteLease(lease.Id), _ => lease)
-            );
-        Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        var proportional = FastestBatch(FewKeys) * (ManyKeys / FewKeys);
+        Assert.InRange(FastestBatch(ManyKeys), 0, proportional / 50);
+
+        // Load on the machine interrupts some of the short batches, but not all of them.
+        long FastestBatch(int keys)
+        {
+            var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
+            for (var i = 0; i < keys; i++)
+                lease.Attach(Machine.Text($"b{i}").ToByteArray());
+            var required = RequiredAccess.WriteLease(lease.Id);
+            var fastest = long.MaxValue;
+            for (var batch = 0; batch < 100; batch++)
+            {
+                var start = Stopwatch.GetTimestamp();
+                for (var i = 0; i < 10; i++)
+                    Assert.Equal(
+                        StoreError.None,
+                        Authorization.Check(auth, new("writer", auth.Revision), required, _ => lease)
+                    );
+                fastest = Math.Min(fastest, Stopwatch.GetTimestamp() - start);
+            }
+            return fastest;
+        }
     }
 
     /// <summary>The server admits a put, the permission is revoked, and then the put is applied.</summary>

@@ -29,7 +29,7 @@ public sealed class BoltImageMemoryTests
         foreach (var _ in BoltImage.Write(buckets, layout))
             if (++pieces % 5000 == 0)
                 maxBytes = Math.Max(maxBytes, GC.GetTotalMemory(forceFullCollection: true) - before);
-        Assert.InRange(maxBytes, long.MinValue, 2 << 20);
+        Assert.InRange(maxBytes, long.MinValue, layout.SizeBytes / 20);
         Assert.True(layout.SizeBytes > 60_000_000);
     }
 
