@@ -31,9 +31,13 @@ sealed class RevisionJumpRunner(NodeOptions options, INode node, TimeProvider ti
         }
     }
 
+    /// <summary>
+    /// Waits until the cluster may serve for the first time. It needs an incarnation by then, because a repair or a
+    /// restore of data without one is not recognized as a new history, and would reuse revisions.
+    /// </summary>
     public async Task WaitUntilDoneAsync(CancellationToken stopping)
     {
-        while (IsPending)
+        while (IsPending || node.View.Cluster is { Incarnation: 0, IsCorrupt: false })
             await Task.Delay(RetryDelay, time, stopping);
     }
 

@@ -77,6 +77,27 @@ public sealed class RevisionReuseTests
         }
     }
 
+    /// <summary>The leader assigns the incarnation at its first tick, which the long interval delays.</summary>
+    [Fact]
+    public async Task A_repair_right_after_the_first_write_is_above_it()
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            1,
+            Token,
+            directory: null,
+            "--heartbeat-interval=2000",
+            "--election-timeout=10000"
+        );
+        var seen = await WriteAsync(cluster[0]);
+        await KillAsync(cluster.Members);
+
+        cluster[0].Start(["--force-new-cluster"]);
+        await cluster[0].WaitUntilReadyAsync(Token);
+
+        await RequireCanceledAsync(cluster[0], seen);
+    }
+
     [Fact]
     public async Task A_member_of_the_first_restore_neither_overwrites_nor_joins_the_second()
     {
