@@ -5,13 +5,19 @@ namespace Store.Net.Connections;
 
 /// <summary>The users of this host that a member trusts: its own, root, and those that its flags name.</summary>
 /// <param name="others">User names or numeric IDs.</param>
-public sealed partial class LocalUsers(IReadOnlyList<string> others)
+/// <param name="isInPod">
+/// Whether the member runs in a pod. Root is not trusted there, because <c>kubectl port-forward</c> connects as root.
+/// </param>
+public sealed partial class LocalUsers(IReadOnlyList<string> others, bool isInPod = false)
 {
     const uint Root = 0;
 
+    /// <summary>The member's own user.</summary>
+    internal uint Self { get; init; } = GetEffectiveUser();
+
     /// <summary>Names are resolved each time, because a dynamic user of systemd gets its ID when it starts.</summary>
     public bool Contains(uint? user) =>
-        user is { } id && (id == Root || id == GetEffectiveUser() || others.Any(name => IdOf(name) == id));
+        user is { } id && ((id == Root && !isInPod) || id == Self || others.Any(name => IdOf(name) == id));
 
     static unsafe uint? IdOf(string name)
     {

@@ -40,7 +40,7 @@ static class CopyAccess
         );
         var gate = new CopyGate(
             () => monitor.Restriction,
-            new(options.TrustedLocalUsers),
+            TrustedUsers(options),
             requiresAuth: options.AuthRequirement is not null
         );
         _ = monitor.RunAsync(gate.EndStreams, stopping);
@@ -73,5 +73,8 @@ static class CopyAccess
         || options is { Shadow: null } or { AllowsUnauthenticatedPeers: true }
         || view.Replication.HasReplacedEtcd
         || !(options.Shadow.HasCredentials || view.Auth.Enabled)
-        || new LocalUsers(options.TrustedLocalUsers).Contains(origin.User);
+        || TrustedUsers(options).Contains(origin.User);
+
+    static LocalUsers TrustedUsers(ServerOptions options) =>
+        new(options.TrustedLocalUsers, isInPod: options.PeerNamespace.Length > 0);
 }

@@ -83,6 +83,16 @@ public sealed class SourceAccessTests
         }
     }
 
+    /// <summary>The container runtime forwards a port as root.</summary>
+    [Theory]
+    [InlineData(false, 0, true)]
+    [InlineData(true, 0, false)]
+    [InlineData(true, 1000, true)]
+    [InlineData(true, 2000, true)]
+    [InlineData(false, 3000, false)]
+    public void Root_is_a_trusted_local_user_only_outside_a_pod(bool isInPod, uint user, bool isTrusted) =>
+        Assert.Equal(isTrusted, new LocalUsers(["2000"], isInPod) { Self = 1000 }.Contains(user));
+
     /// <summary>The kernel lists a closed socket as root's.</summary>
     [Theory]
     [InlineData(AddressFamily.InterNetwork)]
