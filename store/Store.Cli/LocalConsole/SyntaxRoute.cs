@@ -84,7 +84,7 @@ public static class SyntaxRoute
     {
         if (scope.Group is { } group)
             return RestoreSelection.Undoing(group, KeySelection.OfPrefix(ByteString.Empty))
-                ?? throw new FormatException("no command can name this namespace");
+                ?? throw new FormatException("no command selects exactly these deletions");
         return new(scope.Key.IsEmpty ? KeySelection.OfPrefix(scope.Prefix) : KeySelection.Of(scope.Key))
         {
             Namespace = scope.Namespace,

@@ -26,8 +26,8 @@ public sealed record RestoreSelection(KeySelection Keys)
     public bool Raw { get; init; }
 
     /// <summary>
-    /// Selects the keys that a group deleted, and none that another group deleted. Returns <c>null</c> for a forged
-    /// namespace that no argument can name.
+    /// Selects the keys that a group deleted, and none that another group deleted. Returns <c>null</c> if no
+    /// arguments can do that, as for a forged namespace.
     /// </summary>
     /// <param name="searched">The keys whose changes were grouped.</param>
     public static RestoreSelection? Undoing(ChangeGroup group, KeySelection searched)
@@ -35,7 +35,7 @@ public sealed record RestoreSelection(KeySelection Keys)
         if (group.Namespace.Contains('\0'))
             return null;
         var selection = group.Kubernetes ? ObjectsOf(group) : KeysOf(group, searched);
-        return selection with { At = group.RestoreRevision, OnlyDeleted = true };
+        return selection is null ? null : selection with { At = group.RestoreRevision, OnlyDeleted = true };
     }
 
     static RestoreSelection KeysOf(ChangeGroup group, KeySelection searched)
@@ -59,7 +59,7 @@ public sealed record RestoreSelection(KeySelection Keys)
         Keyspace.WithoutPrefix([.. directory, 0]).ToArray() is [0] or [(byte)'/', 0];
 
     /// <summary>Names the causes of the deletions. The restore finds their dependents.</summary>
-    static RestoreSelection ObjectsOf(ChangeGroup group)
+    static RestoreSelection? ObjectsOf(ChangeGroup group)
     {
         var all = new RestoreSelection(KeySelection.OfPrefix(group.Prefix)) { Namespace = group.Namespace };
         if (group.Type == ChangeGroup.Types.Type.NamespaceDeletion)
@@ -69,7 +69,11 @@ public sealed record RestoreSelection(KeySelection Keys)
                 return all with { Resources = [.. group.Causes.Select(cause => $"{cause.Resource}/{cause.Name}")] };
         if (group.Causes is [var only])
             return new(KeySelection.Of(only.Key));
-        return group.Terminating ? all : all with { Until = group.LastRevision };
+        var period = group.Terminating ? all : all with { Until = group.LastRevision };
+        if (group.Namespace.Length > 0)
+            return period;
+        // The period alone would include the deletions in all namespaces.
+        return group.CauseResources.Count > 0 ? period with { Resources = [.. group.CauseResources] } : null;
     }
 
     /// <summary>The member truncates long names, and no argument can contain a NUL character.</summary>

@@ -31,6 +31,7 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
                     or { Type: GroupType.Deletions, Deletion: null, Key.Directory.Resource: not null }
             && (change.Key.History.ExistedAt(restoreRevision) || change.Deletion is { IsPartial: true })
         );
+        var causeTypes = causes.Select(change => $"{change.Key.Directory.Resource}").Distinct().ToList();
         var summary = new ChangeGroup
         {
             Type = last.Type,
@@ -44,6 +45,7 @@ sealed class GroupSummary(HistoryReader reader, TemporaryRevisions temporary)
             Counts = CountsOf(keys, restoreRevision),
             Members = { MembersOf(keys, restoreRevision) },
             Causes = { causes.Count <= MaxMembers ? MembersOf(causes, restoreRevision) : [] },
+            CauseResources = { causeTypes.Count <= MaxResources ? causeTypes : [] },
             Truncated = group.IsTruncated || keys.Exists(change => change.Deletion is { IsPartial: true }),
             Terminating = keys.Exists(change => change.Deletion is { IsTerminating: true }),
             CreatedThenChanged = keys.Count(change => IsCreatedThenChanged(change, restoreRevision)),

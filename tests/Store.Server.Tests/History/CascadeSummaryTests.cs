@@ -1,3 +1,5 @@
+using Store.Cli.Connections;
+using Store.Cli.Suggestions;
 using Store.History.Activity;
 using Store.Protocol.History;
 using Store.State.History;
@@ -64,6 +66,26 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
             (Describe(terminating), terminating.RestoreRevision, terminating.Terminating)
         );
         Assert.Equal((": 3 by root", before, false), (Describe(deleted), deleted.RestoreRevision, deleted.Terminating));
+    }
+
+    [Fact]
+    public async Task The_undo_of_too_many_cluster_scoped_causes_to_name_selects_their_types()
+    {
+        var client = await member.Cluster.CreateTenantAsync("many");
+        for (var i = 1; i <= 101; i++)
+            await client.PutAsync($"/a/clusterroles/r{i}", Stored("rbac.authorization.k8s.io/v1", i));
+        await client.PutAsync("/a/configmaps/x/dependent", Stored("v1", 200, owner: 1));
+        await client.PutAsync("/a/configmaps/x/unrelated", Stored("v1", 201));
+        await client.RemoveAsync("/a/", isPrefix: true);
+
+        var group = Assert.Single(await GroupsAsync(client, deletionsOnly: true), each => each.Namespace == "");
+        var selection = RestoreSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix));
+
+        Assert.Equal(["clusterroles.rbac.authorization.k8s.io"], selection?.Resources);
+        Assert.Equal(group.LastRevision, selection?.Until);
+        // A member of version 0.1.0 does not report the types.
+        group.CauseResources.Clear();
+        Assert.Null(RestoreSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix)));
     }
 
     [Fact]
