@@ -7,10 +7,11 @@ export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 # The compiler and the formatter exit before profile-guided optimization repays the cost of its instrumentation.
 export DOTNET_TieredPGO = 0
 
-# Analyzers are slower than the compiler, so they run only once, when `make test-all` builds the whole solution.
+# Analyzers are slower than the compiler, so they run only for tiers 2 and 3, or with ANALYZE=true.
+ANALYZE ?= false
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin upgrade-binaries test test-all test-prerequisites soak fuzz demo demo-down demo-tenants bench images release crds pictures format
+.PHONY: help sdk build plugin upgrade-binaries test test-integration test-prerequisites soak fuzz demo demo-down demo-tenants bench images release crds pictures format
 
 help:
 	@printf '%s\n' \
@@ -18,7 +19,7 @@ help:
 	  'make demo-down    Stop the demo and delete its data' \
 	  'make demo-tenants Show tenant isolation, quotas and restore on three temporary local members' \
 	  'make test         Run the tests that need only the SDK (tier 1)' \
-	  'make test-all     Also run the tests with etcd, S3 and Kubernetes (tier 2; requires Debian and root)' \
+	  'make test-integration  Run the tests with etcd, S3 and Kubernetes (tier 2; requires Debian and root)' \
 	  'make soak         Run the long tests (tier 3): one shard with SHARD=name, or all of them' \
 	  'make test-prerequisites  Install the programs that tiers 2 and 3 need' \
 	  'make test-k3s     Run the demo on K3s in Docker (requires root)' \
@@ -64,10 +65,10 @@ fixtures: build
 
 # tests/README.md describes the three tiers. ARGS contains options for the suites, such as filters.
 test: sdk
-	dotnet build Operator.sln -c $(CONFIGURATION) -p:RunAnalyzers=false -v q --nologo
-	dotnet test --solution Operator.sln -c $(CONFIGURATION) --no-build --max-parallel-test-modules 2 --results-directory out/test/1 $(ARGS)
+	dotnet build tests/tier1.slnf -c $(CONFIGURATION) -p:RunAnalyzers=$(ANALYZE) -v q --nologo
+	dotnet test --solution tests/tier1.slnf -c $(CONFIGURATION) --no-build --max-parallel-test-modules 2 --results-directory out/test/1 $(ARGS)
 
-test-all: sdk
+test-integration: sdk
 	@.ci/test 2 $(ARGS)
 
 soak: sdk

@@ -38,7 +38,7 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
       - uses: ./.github/actions/tools
-      - run: make test-all
+      - run: make test test-integration ANALYZE=true
       - if: always()
         uses: actions/upload-artifact@v4
         with:

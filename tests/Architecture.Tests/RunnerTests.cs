@@ -43,6 +43,37 @@ public sealed class RunnerTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(null, false, "1 3")]
+    [InlineData(null, true, "1 2 3 chaos")]
+    [InlineData("2", false, "2 3")]
+    [InlineData("2", true, "2 3 chaos")]
+    [InlineData("3", true, "3 chaos")]
+    public void A_test_runs_in_its_tier_and_shard(string? tier, bool hasShard, string expected)
+    {
+        Dictionary<string, IReadOnlyCollection<string>> traits = new()
+        {
+            [Selection.TierTrait] = tier is null ? [] : [tier],
+            [Selection.ShardTrait] = hasShard ? [nameof(Shard.Chaos)] : [],
+        };
+        Selection[] selections = [new(1), new(2), new(3), .. Selection.Shards];
+        Assert.Equal(expected, string.Join(' ', selections.Where(selection => selection.Contains(traits))));
+    }
+
+    /// <summary>Otherwise its tests of tier 1 would run nowhere, because tier 2 does not repeat them.</summary>
+    [Fact]
+    public void A_suite_that_tier_1_does_not_build_is_entirely_in_a_later_tier()
+    {
+        var built = File.ReadAllText(Repository.At("tests/tier1.slnf"));
+        Assert.Empty(
+            from suite in Project.All.Values
+            where suite.Name.EndsWith(".Tests", StringComparison.Ordinal)
+            where !built.Contains($"/{suite.Name}.csproj", StringComparison.Ordinal)
+            where !suite.SourceFiles.Any(file => File.ReadLines(file).Contains("[assembly: Tier2]"))
+            select suite.Name
+        );
+    }
+
     [Fact]
     public void The_seeds_of_consecutive_nights_do_not_overlap()
     {
@@ -72,7 +103,7 @@ public sealed class RunnerTests : IDisposable
 
     async Task<RunSummary> RunAsync(params string[] methods)
     {
-        var suite = new Suite(FaultySuite, new(2), reports.FullName);
+        var suite = new Suite(FaultySuite, new(1), reports.FullName);
         return new([await suite.RunAsync(["--filter-method", .. methods.Select(method => $"*.{method}")])]);
     }
 }

@@ -3,7 +3,6 @@ using Xunit;
 namespace Chaos.Tests;
 
 /// <summary>README.md in this directory describes the suite.</summary>
-[Tier2]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     static readonly TimeSpan Duration = TimeSpan.FromMinutes(2);

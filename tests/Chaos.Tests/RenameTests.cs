@@ -7,7 +7,6 @@ namespace Chaos.Tests;
 /// Checks the store's system calls for the sync that makes a rename durable. A power loss almost never shows that it is
 /// missing, because ext4 commits all earlier renames with the next sync of any new file.
 /// </summary>
-[Tier2]
 public sealed partial class RenameTests
 {
     [Fact]

@@ -2,7 +2,6 @@ using Xunit;
 
 namespace Chaos.Tests;
 
-[Tier2]
 public sealed class DiskTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("store-chaos-");

@@ -7,7 +7,6 @@ using Xunit;
 namespace Chaos.Tests;
 
 /// <summary>Runs a shadow of three etcd members under writes, compactions, kills, pauses and link outages.</summary>
-[Tier2]
 public sealed class ShadowChaosTests(ITestOutputHelper output)
 {
     const int Keys = 30;

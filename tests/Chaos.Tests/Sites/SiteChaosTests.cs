@@ -3,7 +3,6 @@ using Xunit;
 namespace Chaos.Tests;
 
 /// <summary>Runs two sites of three members through rounds that each combine a procedure with disturbances.</summary>
-[Tier2]
 public sealed class SiteChaosTests(ITestOutputHelper output)
 {
     [Fact]

@@ -28,7 +28,7 @@ sealed class MemoryCgroup : IDisposable
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             Dispose();
-            throw new IOException("Creating a memory cgroup requires root. Run `sudo make test-all`.", exception);
+            throw new IOException("Creating a memory cgroup requires root. Run the tests as root.", exception);
         }
         var swap = IsVersion1 ? "memory.swappiness" : "memory.swap.max";
         if (File.Exists(Path.Combine(path, swap)))

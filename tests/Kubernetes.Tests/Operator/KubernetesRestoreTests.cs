@@ -5,7 +5,7 @@ namespace Kubernetes.Tests;
 
 /// <summary>Tests in-place point-in-time recovery of a running cluster.</summary>
 [Collection<KubernetesInstallation>]
-[Soak(Shard.KubernetesRepair)]
+[AlsoInSoak(Shard.KubernetesRepair)]
 public sealed class KubernetesRestoreTests(ITestOutputHelper output)
 {
     const string Name = "turned",

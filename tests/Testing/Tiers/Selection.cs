@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Testing;
 
 /// <summary>Decides which tests a run contains, from their traits. tests/README.md describes the tiers.</summary>
-/// <param name="Tier">1, 2 or 3. A tier contains the lower tiers.</param>
+/// <param name="Tier">1, 2 or 3. Tier 2 repeats only those tests of tier 1 that also run in a shard.</param>
 /// <param name="Shard">In tier 3, the only shard to run, or <c>null</c> for all tests of all tiers.</param>
 public sealed record Selection(int Tier, Shard? Shard = null)
 {
@@ -31,15 +31,22 @@ public sealed record Selection(int Tier, Shard? Shard = null)
     /// <summary>Returns a duration, count or size that is larger in tier 3.</summary>
     public static T Size<T>(T normal, T soak) => Current.Tier == 3 ? soak : normal;
 
-    /// <summary>Returns whether tier 2 or some shard runs a test with these traits.</summary>
+    /// <summary>Returns whether some tier or shard runs a test with these traits.</summary>
     public static bool IsCovered(IReadOnlyDictionary<string, IReadOnlyCollection<string>> traits) =>
-        new Selection(2).Contains(traits) || Shards.Any(shard => shard.Contains(traits));
+        Shards.Concat([new(1), new(2)]).Any(selection => selection.Contains(traits));
 
     /// <param name="traits">A test's traits, including those of its class and assembly.</param>
-    public bool Contains(IReadOnlyDictionary<string, IReadOnlyCollection<string>> traits) =>
-        Shard is { } shard
-            ? traits.GetValueOrDefault(ShardTrait, []).Contains(shard.ToString())
-            : traits.GetValueOrDefault(TierTrait, []).All(tier => int.TryParse(tier, out var n) && n <= Tier);
+    public bool Contains(IReadOnlyDictionary<string, IReadOnlyCollection<string>> traits)
+    {
+        var shards = traits.GetValueOrDefault(ShardTrait, []);
+        if (Shard is { } shard)
+            return shards.Contains(shard.ToString());
+        var tiers = traits.GetValueOrDefault(TierTrait, []);
+        // The tests of tier 1 that have a shard are randomized, and tier 2 gives them new seeds.
+        if (Tier == 2 && tiers.Count == 0)
+            return shards.Count > 0;
+        return tiers.All(tier => int.TryParse(tier, out var number) && number <= Tier);
+    }
 
     /// <summary>Returns the text that <see cref="Parse"/> accepts.</summary>
     public override string ToString() =>
