@@ -6,6 +6,7 @@ namespace Architecture.Tests;
 /// Walks all commands of <c>store</c> and of the kubectl plugin, and checks that a concept has one flag name and that a
 /// flag name has one meaning.
 /// </summary>
+[Tier2]
 public sealed class VocabularyTests
 {
     /// <summary>The flags of etcdctl that select the cluster.</summary>

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Xunit;
 
+[assembly: Tier2]
+
 namespace Store.Fuzz.Tests;
 
 public sealed class ReplayTests

@@ -25,6 +25,7 @@ public sealed class PairTests
             ));
 
     [Fact]
+    [Tier2]
     public void The_simulation_exercises_every_event_of_replication()
     {
         var unseen = typeof(PairReport).GetProperties().ToList();
@@ -47,6 +48,7 @@ public sealed class PairTests
     }
 
     [Fact]
+    [Tier2]
     public void The_simulation_is_deterministic_for_a_given_seed()
     {
         var options = new SimulationOptions { Seed = Seeds.One(), Pair = PairScenario.Failover };

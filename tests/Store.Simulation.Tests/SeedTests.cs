@@ -33,6 +33,7 @@ public sealed class SeedTests
             ));
 
     [Fact]
+    [Tier2]
     public void The_simulation_exercises_every_stage_of_a_tenant()
     {
         var reports = Enumerable.Range(1, 8).Select(seed => World.Run(new() { Seed = seed, Tenants = true })).ToList();
@@ -43,6 +44,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Tier2]
     public void The_simulation_slices_every_kind_of_command_and_interrupts_the_slices()
     {
         var unseen = typeof(SliceReport).GetProperties().ToList();
@@ -72,6 +74,7 @@ public sealed class SeedTests
     [InlineData(1_000_262, 5)]
     [InlineData(1_001_842, 5)]
     [InlineData(1_002_494, 5)]
+    [Tier2]
     public void A_seed_that_failed_in_the_past_maintains_all_guarantees(int seed, int members) =>
         World.Run(new() { Seed = seed, Members = members });
 
@@ -83,6 +86,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Tier2]
     public void The_simulation_injects_faults_and_makes_progress()
     {
         var reports = Enumerable.Range(1, 20).Select(seed => World.Run(new() { Seed = seed })).ToList();

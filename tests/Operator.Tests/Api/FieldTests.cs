@@ -92,6 +92,7 @@ public sealed class FieldTests
 
     [Theory]
     [MemberData(nameof(RenderedFields))]
+    [Tier2]
     public void A_field_changes_a_generated_object(string name)
     {
         var field = SpecField.All.Single(one => one.Name == name);

@@ -8,6 +8,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
+[AlsoInSoak(Shard.Backups)]
 public sealed class RetentionFieldTests
 {
     [Fact]

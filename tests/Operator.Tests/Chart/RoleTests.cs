@@ -16,6 +16,7 @@ namespace Operator.Tests;
 /// <summary>
 /// Verifies least privilege: a stolen operator token grants only the permissions that the operator uses.
 /// </summary>
+[Tier2]
 public sealed partial class RoleTests
 {
     /// <summary>

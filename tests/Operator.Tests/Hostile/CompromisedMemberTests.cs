@@ -16,6 +16,7 @@ public sealed class CompromisedMemberTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void No_member_is_deleted_when_one_member_reports_that_it_is_the_only_member(bool othersRespond)
     {
         using var simulation = CreateCluster(out var compromised);
@@ -34,6 +35,7 @@ public sealed class CompromisedMemberTests
     }
 
     [Fact]
+    [Tier2]
     public void No_member_is_removed_when_one_member_lists_nonexistent_members()
     {
         using var simulation = CreateCluster(out var compromised);
@@ -44,6 +46,7 @@ public sealed class CompromisedMemberTests
     }
 
     [Fact]
+    [Tier2]
     public void A_member_list_with_ten_thousand_entries_does_not_inflate_the_status_or_the_reconcile()
     {
         using var simulation = CreateCluster(out _);
@@ -63,6 +66,7 @@ public sealed class CompromisedMemberTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void An_invalid_status_response_from_a_member_is_ignored(bool hasHeader)
     {
         using var simulation = CreateCluster(out var compromised);
@@ -81,6 +85,7 @@ public sealed class CompromisedMemberTests
     }
 
     [Fact]
+    [Tier2]
     public void Status_follows_the_majority_when_a_member_claims_leadership_with_extreme_values()
     {
         using var simulation = CreateCluster(out var leader);
@@ -111,6 +116,7 @@ public sealed class CompromisedMemberTests
     /// member.
     /// </summary>
     [Fact]
+    [Tier2]
     public void No_password_is_sent_to_a_leader_that_falsely_reports_authentication_as_disabled()
     {
         using var simulation = new Simulation();

@@ -122,6 +122,7 @@ public sealed class HostileAgentTests
     }
 
     [Fact]
+    [Tier2]
     public async Task An_agent_response_with_an_unknown_charset_is_ignored()
     {
         await using var server = await ServeAsync(context =>
@@ -191,6 +192,7 @@ public sealed class HostileAgentTests
     /// If the restore did not wait, it would discard the current data and rely on a safety backup that does not exist.
     /// </summary>
     [Fact]
+    [Tier2]
     public void A_restore_waits_while_other_agents_cannot_see_the_safety_backup_that_one_agent_reports()
     {
         using var simulation = new Simulation();

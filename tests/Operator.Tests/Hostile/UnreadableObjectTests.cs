@@ -24,6 +24,7 @@ public sealed class UnreadableObjectTests
 
     [Theory]
     [MemberData(nameof(All))]
+    [Tier2]
     public void An_unreadable_spec_does_not_prevent_other_clusters_from_bootstrapping(int index)
     {
         var (spec, expected) = HostileObjects.Specs[index];
@@ -38,6 +39,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_keeps_running_with_an_unreadable_spec_and_resumes_once_it_is_fixed()
     {
         using var simulation = new Simulation();
@@ -79,6 +81,7 @@ public sealed class UnreadableObjectTests
         "spec.schedule is missing"
     )]
     [InlineData("storerestores", "StoreRestore", """{"clusterRef":{"name":"orders"},"from":[]}""", "spec.from is []")]
+    [Tier2]
     public void An_unreadable_object_of_another_custom_resource_kind_affects_only_itself(
         string plural,
         string kind,
@@ -151,6 +154,7 @@ public sealed class UnreadableObjectTests
     [InlineData("managedFields", """[{"manager":"LONG"}]""")]
     [InlineData("ownerReferences", """[{"uid":"1","controller":true,"name":"LONG"},{"uid":"LONG"}]""")]
     [InlineData("generateName", "\"LONG\"")]
+    [Tier2]
     public async Task Oversized_metadata_is_not_cached(string field, string value)
     {
         value = value.Replace("LONG", new string('a', 1 << 20), StringComparison.Ordinal);
@@ -184,6 +188,7 @@ public sealed class UnreadableObjectTests
     [Theory]
     [InlineData("""{"journal":{"acceptedRevision":"LONG"}}""", "status.* 300 KiB.* 256 KiB")]
     [InlineData("""{"journal":{"a":DEEP}}""", "32 levels")]
+    [Tier2]
     public void An_oversized_status_does_not_prevent_other_clusters_from_bootstrapping(string status, string expected)
     {
         using var simulation = new Simulation();

@@ -32,6 +32,7 @@ public sealed class UnresponsiveMemberTests
     [Theory]
     [InlineData("shop")]
     [InlineData("elsewhere")]
+    [Tier2]
     public async Task Unresponsive_members_do_not_starve_other_clusters_of_workers(string @namespace)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

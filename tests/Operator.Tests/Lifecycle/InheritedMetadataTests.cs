@@ -7,6 +7,7 @@ namespace Operator.Tests;
 public sealed class InheritedMetadataTests
 {
     [Fact]
+    [Tier2]
     public void A_PVC_gets_inherited_labels_before_the_cluster_is_bootstrapped()
     {
         using var simulation = new Simulation();

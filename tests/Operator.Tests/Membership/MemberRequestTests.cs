@@ -19,6 +19,7 @@ public sealed class MemberRequestTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Tier2]
     public void A_ready_member_is_replaced_once_and_only_after_its_successor_is_ready(int replicas)
     {
         Bootstrap(Scenario.Spec(replicas));
@@ -37,6 +38,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_that_is_down_is_removed_first_even_with_manual_healing()
     {
         Bootstrap(Scenario.Spec(3) with { Healing = new HealingSpec { Mode = HealingSpec.Manual } });
@@ -49,6 +51,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_is_removed_to_free_a_node_for_its_successor_and_its_volume_is_retained()
     {
         Bootstrap(WithRequiredSpread(3));
@@ -64,6 +67,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Without_required_anti_affinity_a_member_stays_until_its_successor_is_scheduled()
     {
         Bootstrap(Scenario.Spec(3));
@@ -96,6 +100,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_ready_member_is_not_replaced_while_another_member_is_down()
     {
         Bootstrap(Scenario.Spec(3));
@@ -108,6 +113,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Leadership_is_transferred_only_in_the_term_that_the_request_specifies()
     {
         Bootstrap(Scenario.Spec(3));

@@ -48,6 +48,7 @@ public sealed class ConsoleProxyTests
     }
 
     [Fact]
+    [Tier2]
     public async Task Every_request_on_a_reused_connection_gets_its_own_response()
     {
         using var proxy = Serve();

@@ -37,6 +37,7 @@ public sealed class TenantTakeoverTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_StoreTenant_follows_a_promotion_and_returns_with_the_same_credentials(bool isFailover)
     {
         JoinSites();
@@ -61,6 +62,7 @@ public sealed class TenantTakeoverTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreTenant_does_not_follow_a_site_that_has_missed_a_failover()
     {
         JoinSites();
@@ -83,6 +85,7 @@ public sealed class TenantTakeoverTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_StoreTenant_of_another_site_keeps_the_credentials_until_it_is_recreated()
     {
         JoinSites();

@@ -29,6 +29,7 @@ public sealed class RevisionHighWaterTests
         );
 
     [Fact]
+    [Tier2]
     public void A_recreated_cluster_is_restored_above_its_earlier_revisions_before_a_member_responds()
     {
         using var simulation = new Simulation();

@@ -29,6 +29,7 @@ public sealed class SafetyBackupTests : IDisposable
     public void Dispose() => simulation.Dispose();
 
     [Fact]
+    [Tier2]
     public void The_safety_backup_has_every_acknowledged_write_with_authentication_and_tenants()
     {
         simulation.Secret("root", "secret");
@@ -39,6 +40,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_quiesced_cluster_reports_the_restore_and_no_fault()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -50,6 +52,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Clients_are_served_again_if_the_final_backup_does_not_complete()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -58,6 +61,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void With_IfPossible_the_restore_continues_without_a_final_backup_and_does_not_offer_an_undo()
     {
         QuiesceWithStuckAgents(Confirmed with { SafetyBackup = StoreRestoreSpec.IfPossible });
@@ -90,6 +94,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_restore_quiesces_the_members_again_after_the_status_is_lost()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -143,6 +148,7 @@ public sealed class SafetyBackupTests : IDisposable
     [InlineData("first backup taken")]
     [InlineData("members retired")]
     [InlineData("seed running")]
+    [Tier2]
     public void An_operator_that_is_upgraded_during_a_restore_completes_it_and_retains_the_volumes(string stage)
     {
         Start(Confirmed);

@@ -83,6 +83,7 @@ public sealed class MetricsTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void An_operation_is_counted_at_its_start_and_end_and_its_duration_is_recorded()
     {
         using var simulation = new Simulation();
@@ -246,6 +247,7 @@ public sealed class MetricsTests : IDisposable
     /// series, which no alert matches. The series of deleted StoreClusters must therefore not count toward that limit.
     /// </summary>
     [Fact]
+    [Tier2]
     public void Every_StoreCluster_has_its_own_series_regardless_of_how_many_were_deleted()
     {
         string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];

@@ -58,6 +58,7 @@ public sealed class AuthenticationTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void A_locked_out_operator_backs_off_until_it_has_the_root_password_or_a_member_restarts(bool isKnown)
     {
         using var simulation = CreateWithAuth();

@@ -32,6 +32,7 @@ public sealed class DamagedCATests
     }
 
     [Fact]
+    [Tier2]
     public void The_loss_of_all_certificates_is_repaired_and_reported()
     {
         using var simulation = new Simulation();

@@ -12,6 +12,7 @@ public sealed class DataRetentionTests
     const string Orders = Scenario.Cluster;
 
     [Fact]
+    [Tier2]
     public void A_deleted_and_reapplied_StoreCluster_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -80,6 +81,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_while_a_restore_adds_members_keeps_the_restored_data()
     {
         using var simulation = new Simulation();
@@ -100,6 +102,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_during_bootstrap_is_not_bootstrapped_twice()
     {
         using var simulation = new Simulation();
@@ -145,6 +148,7 @@ public sealed class DataRetentionTests
     /// The operator resumes the cluster that ran most recently, not the one that was created most recently.
     /// </summary>
     [Fact]
+    [Tier2]
     public void A_reapplied_StoreCluster_resumes_from_older_volumes_if_they_were_used_last()
     {
         using var simulation = CreateCluster(3);
@@ -191,6 +195,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_restored_StoreCluster_adopts_its_objects_after_an_orphan_deletion()
     {
         using var simulation = new Simulation();
@@ -214,6 +219,7 @@ public sealed class DataRetentionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_cluster_bootstraps_after_an_orphan_deletion_or_Velero_restore_before_it_has_a_PVC(bool byVelero)
     {
         using var simulation = new Simulation();
@@ -232,6 +238,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void StatefulSets_without_annotations_are_adopted_after_a_Velero_restore()
     {
         using var simulation = new Simulation();
@@ -251,6 +258,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void An_orphaned_PodMonitor_is_adopted_by_the_reapplied_StoreCluster()
     {
         using var simulation = new Simulation();
@@ -268,6 +276,7 @@ public sealed class DataRetentionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_while_its_second_member_joins_keeps_its_data(bool orphan)
     {
         using var simulation = CreateCluster(1);
@@ -287,6 +296,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_suspended_StoreCluster_that_is_deleted_and_reapplied_resumes_with_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -303,6 +313,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_with_its_volumes_and_immediately_reapplied_starts_empty()
     {
         using var simulation = new Simulation();
@@ -329,6 +340,7 @@ public sealed class DataRetentionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_during_a_failing_restore_keeps_its_previous_data(bool orphan)
     {
         using var simulation = new Simulation();
@@ -380,6 +392,7 @@ public sealed class DataRetentionTests
     /// The members require a client certificate, and the Secret with the operator's certificate is orphaned too.
     /// </summary>
     [Fact]
+    [Tier2]
     public void A_cluster_bootstrapped_from_a_deleted_StoreBackup_adopts_its_orphaned_objects()
     {
         using var simulation = new Simulation();
@@ -404,6 +417,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_restored_cluster_keeps_its_data_if_reapplied_with_another_backup_endpoint_and_Secret()
     {
         using var simulation = new Simulation();
@@ -437,6 +451,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_recovers_after_Velero_restores_it_without_owner_references_and_status()
     {
         using var simulation = CreateCluster(3);
@@ -457,6 +472,7 @@ public sealed class DataRetentionTests
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
+    [Tier2]
     public void A_cluster_recovers_after_Velero_restores_it_into_another_namespace(int members, bool isOld)
     {
         using var simulation = CreateCluster(members);
@@ -480,6 +496,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_recovers_from_a_Velero_backup_that_has_only_one_of_three_StatefulSets()
     {
         using var simulation = CreateCluster(3);
@@ -500,6 +517,7 @@ public sealed class DataRetentionTests
 
     /// <summary>The StatefulSets still request the original volume size.</summary>
     [Fact]
+    [Tier2]
     public void A_cluster_recovers_after_Velero_recreates_expanded_volumes_and_populates_them_later()
     {
         using var simulation = CreateCluster(3);
@@ -558,6 +576,7 @@ public sealed class DataRetentionTests
 
     /// <summary>A user recreates PVCs for retained volumes, or for volumes that a backup tool has restored.</summary>
     [Fact]
+    [Tier2]
     public void PVCs_that_are_recreated_without_metadata_are_adopted_after_the_user_follows_the_status()
     {
         using var simulation = CreateCluster(3);
@@ -602,6 +621,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void PVCs_lack_the_instance_label_so_that_Argo_CD_does_not_prune_them()
     {
         using var simulation = CreateCluster(3);
@@ -613,6 +633,7 @@ public sealed class DataRetentionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void A_member_with_a_local_volume_on_a_cordoned_node_is_replaced_only_if_the_node_is_deleted(
         bool isNodeDeleted
     )
@@ -637,6 +658,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void The_PVC_of_a_member_on_a_failed_node_is_retained_until_a_replacement_is_running()
     {
         using var simulation = new Simulation();

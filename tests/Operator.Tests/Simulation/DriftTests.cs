@@ -49,6 +49,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void An_edited_template_and_its_pod_are_restored_while_a_failed_rollout_is_on_hold()
     {
         simulation.Apply(Orders, Scenario.Spec(3) with { Image = MissingImage });
@@ -70,6 +71,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Changes_by_webhooks_and_other_controllers_cause_no_writes_even_after_a_restart()
     {
         simulation.Table.Webhook = (plural, item) =>
@@ -89,6 +91,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_operator_backs_off_when_another_controller_keeps_reverting_its_correction()
     {
         var writes = simulation.Writes.Writes.Count;
@@ -108,6 +111,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_restart_annotation_restarts_every_member_once_and_its_removal_restarts_none()
     {
         var before = Pods();
@@ -123,6 +127,7 @@ public sealed class DriftTests : IDisposable
     [Theory]
     [InlineData("orders-2")]
     [InlineData("orders-1", "orders-2", "orders-3")]
+    [Tier2]
     public void Kubectl_rollout_restart_restarts_those_members_one_at_a_time(params string[] members)
     {
         var before = Pods();
@@ -136,6 +141,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_is_not_stopped_if_its_new_pod_would_exceed_the_ResourceQuota()
     {
         StoreClusterSpec SpecWithMemoryLimit(string memory) =>
@@ -188,6 +194,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void An_unschedulable_new_member_stalls_a_StorageClass_change_until_it_is_reverted()
     {
         var (before, spec) = (Pods(), Scenario.Spec(3));

@@ -20,6 +20,7 @@ public sealed class ExposureTests
     [Theory]
     [InlineData(ClientTlsSpec.Mutual, false)]
     [InlineData(ClientTlsSpec.Server, true)]
+    [Tier2]
     public void No_Service_is_exposed_until_every_member_authenticates_clients(string mode, bool withAuth)
     {
         using var simulation = new Simulation(neighbors: new("store-system", []));
@@ -67,6 +68,7 @@ public sealed class ExposureTests
     }
 
     [Fact]
+    [Tier2]
     public void A_rollback_never_combines_two_specs_into_one_without_authentication()
     {
         using var simulation = new Simulation();

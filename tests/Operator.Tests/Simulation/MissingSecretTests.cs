@@ -99,6 +99,7 @@ public sealed class MissingSecretTests
     }
 
     [Fact]
+    [Tier2]
     public void Errors_in_backup_and_image_pull_Secrets_are_reported_before_bootstrap()
     {
         using var simulation = new Simulation();

@@ -56,6 +56,7 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
+    [Tier2]
     public void No_member_is_restarted_for_a_template_that_Kubernetes_rejects()
     {
         using var simulation = new Simulation();
@@ -73,6 +74,7 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
+    [Tier2]
     public void Status_reports_the_error_of_the_current_template_and_not_a_previous_one()
     {
         using var simulation = new Simulation();

@@ -18,6 +18,7 @@ public sealed class QuorumLossTests
     [Theory]
     [InlineData(StoreRestoreSpec.Best)]
     [InlineData("orders-1")]
+    [Tier2]
     public void A_single_StoreRestore_rebuilds_the_cluster_from_the_surviving_member(string member)
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -64,6 +65,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    [Tier2]
     public void A_repair_changes_nothing_if_the_nodes_recover_before_it_is_confirmed()
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -87,6 +89,7 @@ public sealed class QuorumLossTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void The_other_members_can_recover_if_the_survivor_fails_before_it_serves_alone(bool isAppliedAgain)
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -128,6 +131,7 @@ public sealed class QuorumLossTests
     /// requests. If those members then resumed, there would be two separate clusters.
     /// </summary>
     [Fact]
+    [Tier2]
     public void The_other_members_resume_only_with_user_approval_if_the_survivor_fails_after_starting()
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -331,6 +335,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_that_loses_all_nodes_is_restored_from_its_backups_under_the_same_name()
     {
         using var simulation = new Simulation();
@@ -393,6 +398,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    [Tier2]
     public void A_quorum_loss_warns_that_the_last_copy_is_on_a_deleted_PVC()
     {
         using var simulation = new Simulation();
@@ -413,6 +419,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    [Tier2]
     public void With_authentication_a_survivor_that_restarts_without_a_quorum_can_be_rebuilt_from()
     {
         using var simulation = CreateWithQuorumLoss(out _, hasAuth: true);

@@ -15,6 +15,7 @@ public sealed class RejectedObjectTests
     [Theory]
     [InlineData("services")]
     [InlineData("poddisruptionbudgets")]
+    [Tier2]
     public void A_lost_member_is_replaced_while_writes_to_another_object_are_rejected(string plural)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -49,6 +50,7 @@ public sealed class RejectedObjectTests
     /// work.
     /// </summary>
     [Fact]
+    [Tier2]
     public void A_lost_member_is_replaced_while_a_webhook_rejects_all_PVC_patches()
     {
         var policy = new RetentionPolicySpec { WhenDeleted = RetentionPolicySpec.Delete };
@@ -127,6 +129,7 @@ public sealed class RejectedObjectTests
 
     /// <summary>The old volumes are retained until the restored cluster is bootstrapped.</summary>
     [Fact]
+    [Tier2]
     public void A_restore_stops_no_member_until_the_quota_allows_an_additional_PVC()
     {
         using var simulation = new Simulation();
@@ -174,6 +177,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_webhook_that_overrides_an_inherited_label_is_reported_as_ChangeReverted()
     {
         using var simulation = new Simulation();
@@ -215,6 +219,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void No_pod_is_restarted_for_a_template_change_while_a_pod_webhook_is_down()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));

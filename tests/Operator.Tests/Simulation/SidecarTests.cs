@@ -29,6 +29,7 @@ public sealed class SidecarTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Tier2]
     public void A_corrected_spec_is_rolled_out_and_routing_no_longer_depends_on_the_operator(int replicas)
     {
         CrashAgents(replicas);
@@ -40,6 +41,7 @@ public sealed class SidecarTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_lost_member_is_replaced_while_all_agents_crash()
     {
         CrashAgents(replicas: 3);

@@ -24,6 +24,7 @@ public sealed class StalledWatchTests : IDisposable
     public void Dispose() => simulation.Dispose();
 
     [Fact]
+    [Tier2]
     public void A_rolling_update_waits_for_a_terminating_pod_that_the_cache_shows_as_ready()
     {
         RunUntilRestartIsNext();
@@ -35,6 +36,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_pod_is_not_restarted_while_the_cache_misses_the_deletion_of_its_PVC()
     {
         RunUntilRestartIsNext();
@@ -46,6 +48,7 @@ public sealed class StalledWatchTests : IDisposable
 
     /// <summary>A retry leaves the status unchanged, so no conflict reveals that the StoreCluster is stale.</summary>
     [Fact]
+    [Tier2]
     public void A_rejected_restart_is_not_retried_while_the_cache_misses_that_the_cluster_is_paused()
     {
         RunUntilRestartIsNext();
@@ -59,6 +62,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_pod_is_not_restarted_until_the_other_pods_can_be_read_from_the_API_server()
     {
         RunUntilRestartIsNext();
@@ -73,6 +77,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_voter_is_not_removed_while_the_cache_shows_a_terminating_voter_as_ready()
     {
         ApplyAndSettle(3);
@@ -99,6 +104,7 @@ public sealed class StalledWatchTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_new_member_is_not_restarted_if_its_StatefulSet_is_written_twice_before_its_pod_is_cached(
         bool hasDrifted
     )

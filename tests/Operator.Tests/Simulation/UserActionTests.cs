@@ -15,6 +15,7 @@ public sealed class UserActionTests
     const string Orders = Scenario.Cluster;
 
     [Fact]
+    [Tier2]
     public void Switching_to_Retain_while_paused_keeps_the_PVCs_when_the_StoreCluster_is_deleted()
     {
         using var simulation = CreateCluster(WithDeletePolicy(Scenario.Spec(3)));
@@ -29,6 +30,7 @@ public sealed class UserActionTests
     /// A change to the retention policy must be applied even while all other reconciliation is halted.
     /// </summary>
     [Fact]
+    [Tier2]
     public void Switching_to_Retain_while_suspended_keeps_the_PVCs_when_the_StoreCluster_is_deleted()
     {
         using var simulation = CreateCluster(WithDeletePolicy(Scenario.Spec(3)));
@@ -47,6 +49,7 @@ public sealed class UserActionTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [Tier2]
     public void Labels_that_are_removed_from_a_StatefulSet_are_restored(bool isOrphan, bool isOneLabel)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -76,6 +79,7 @@ public sealed class UserActionTests
     [InlineData("persistentvolumeclaims")]
     [InlineData("pods")]
     [InlineData("secrets")]
+    [Tier2]
     public void A_cluster_label_that_is_removed_from_all_objects_of_a_kind_is_restored(string plural)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -130,6 +134,7 @@ public sealed class UserActionTests
     [Theory]
     [InlineData("update")]
     [InlineData("suspend")]
+    [Tier2]
     public void Pods_are_not_stopped_for_an_update_or_suspension_while_their_PVCs_are_terminating(string action)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -179,6 +184,7 @@ public sealed class UserActionTests
 
     /// <summary>The storage quota stays at half of the old volume size until the volumes have been expanded.</summary>
     [Fact]
+    [Tier2]
     public void Members_keep_their_quota_while_volume_expansion_is_rejected()
     {
         using var simulation = CreateCluster(SpecWithSize("1Gi"));
@@ -209,6 +215,7 @@ public sealed class UserActionTests
     [Theory]
     [InlineData(0)]
     [InlineData(40)]
+    [Tier2]
     public void Raising_the_quota_and_the_storage_size_together_restarts_each_member_once(int growthSeconds)
     {
         using var simulation = new Simulation();
@@ -222,6 +229,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_raised_quota_is_capped_by_the_current_volume_size_if_expansion_is_rejected()
     {
         using var simulation = CreateCluster(SpecWithQuota("10Gi", "4Gi"));
@@ -272,6 +280,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_member_with_corrupt_data_is_replaced()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -288,6 +297,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void Removing_the_bootstrap_section_after_a_restore_keeps_the_restored_data()
     {
         using var simulation = new Simulation();
@@ -326,6 +336,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_new_default_image_is_rolled_out_to_one_cluster_at_a_time()
     {
         const string NewerImage = "localhost/store:v2";
@@ -358,6 +369,7 @@ public sealed class UserActionTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Tier2]
     public void A_cluster_recovers_when_a_missing_default_image_is_corrected(int members)
     {
         const string MistypedImage = "localhost/store:typo",
@@ -383,6 +395,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_second_operator_does_not_modify_the_clusters_of_the_first_operator()
     {
         using var simulation = new Simulation();
@@ -429,6 +442,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void An_operator_that_cannot_read_the_Lease_takes_over_if_the_previous_operator_is_gone()
     {
         using var simulation = new Simulation();
@@ -481,6 +495,7 @@ public sealed class UserActionTests
     [Theory]
     [InlineData(2, true)]
     [InlineData(1, false)]
+    [Tier2]
     public void The_disruption_budget_allows_evicting_an_unready_pod_only_if_the_others_have_a_quorum(
         int othersReady,
         bool isEvicted

@@ -26,6 +26,7 @@ public sealed class RelocationTests : IDisposable
     IEnumerable<string?> Nodes => Status.Members!.Select(member => member.Node).Order();
 
     [Fact]
+    [Tier2]
     public void The_node_that_a_replacement_leaves_empty_is_used_again()
     {
         Create(Scenario.Spec(3));
@@ -36,6 +37,7 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_cordoned_node_is_reported_and_used_once_it_is_available()
     {
         Cordon("node-3", isCordoned: true);
@@ -51,6 +53,7 @@ public sealed class RelocationTests : IDisposable
     [Theory]
     [InlineData(HealingSpec.Manual, SpreadSpec.Preferred, "NotSpread")]
     [InlineData(HealingSpec.Automatic, SpreadSpec.None, null)]
+    [Tier2]
     public void The_spec_can_turn_off_the_repair_or_the_check(string healing, string spread, string? degraded)
     {
         Cordon("node-3", isCordoned: true);
@@ -79,6 +82,7 @@ public sealed class RelocationTests : IDisposable
     [Theory]
     [InlineData("b", null)]
     [InlineData("c", "NotSpread")]
+    [Tier2]
     public void A_crowded_zone_is_reported_only_if_there_are_enough_zones(string lastZone, string? degraded)
     {
         foreach (var (node, zone) in new[] { ("node-1", "a"), ("node-2", "a"), ("node-3", "b"), ("node-4", lastZone) })
@@ -89,6 +93,7 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_of_a_crowded_zone_moves_to_the_empty_zone_once_it_is_available()
     {
         foreach (var (node, zone) in new[] { ("node-1", "a"), ("node-2", "a"), ("node-3", "b"), ("node-4", "c") })
@@ -105,6 +110,7 @@ public sealed class RelocationTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void Attempts_that_do_not_help_end_and_become_rare(bool areAllNodesFull)
     {
         simulation.Kubernetes.UnschedulableNodes.Add("node-3");
@@ -117,6 +123,7 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Scaling_down_removes_the_members_that_share_a_node()
     {
         Cordon("node-3", isCordoned: true);

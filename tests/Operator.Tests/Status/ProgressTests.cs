@@ -20,6 +20,7 @@ public sealed class ProgressTests
     [InlineData(3, 1)]
     [InlineData(3, 2)]
     [InlineData(3, 3)]
+    [Tier2]
     public void Bootstrap_update_suspend_and_scaling_cause_no_warning_and_never_stall(int replicas, int seed)
     {
         using var simulation = new Simulation(seed);
@@ -55,6 +56,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
+    [Tier2]
     public void A_pod_fault_that_resolves_within_its_grace_period_causes_no_warning()
     {
         using var simulation = new Simulation();
@@ -84,6 +86,7 @@ public sealed class ProgressTests
     [InlineData("class", nameof(Reason.ProvisioningFailed))]
     [InlineData("admission", nameof(Reason.PodRejected))]
     [InlineData("crash", nameof(Reason.CrashLooping))]
+    [Tier2]
     public void A_bootstrap_that_cannot_finish_stalls_with_its_cause_after_a_grace_period(string fault, string reason)
     {
         using var simulation = new Simulation();
@@ -116,6 +119,7 @@ public sealed class ProgressTests
 
     /// <summary>A leftover Stalled condition would fail the Helm upgrade that corrects the image.</summary>
     [Fact]
+    [Tier2]
     public void A_corrected_spec_is_never_stalled_by_the_fault_of_the_previous_one()
     {
         using var simulation = Serving();
@@ -136,6 +140,7 @@ public sealed class ProgressTests
     /// repeats the dry run, but the Stalled condition must not change.
     /// </summary>
     [Fact]
+    [Tier2]
     public void Retries_neither_restart_the_grace_period_nor_clear_Stalled()
     {
         using var simulation = Serving();

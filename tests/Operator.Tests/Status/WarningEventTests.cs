@@ -97,6 +97,7 @@ public sealed class WarningEventTests
         );
 
     [Fact]
+    [Tier2]
     public void A_quota_rejection_is_found_promptly_among_many_warnings_and_polled_at_a_low_rate()
     {
         using var simulation = new Simulation();

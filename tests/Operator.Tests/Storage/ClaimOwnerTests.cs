@@ -31,6 +31,7 @@ public sealed class ClaimOwnerTests
     }
 
     [Fact]
+    [Tier2]
     public void An_adopted_member_that_loses_its_PVC_is_replaced()
     {
         using var simulation = new Simulation();

@@ -14,6 +14,7 @@ public sealed class ReleasedVolumeTests : IDisposable
     [Theory]
     [InlineData(RetentionPolicySpec.Delete)]
     [InlineData(RetentionPolicySpec.Retain)]
+    [Tier2]
     public void Only_the_released_volumes_are_deleted_whatever_the_retention_policy(string whenScaled)
     {
         var storage = new StorageSpec { RetentionPolicy = new() { WhenScaled = whenScaled } };

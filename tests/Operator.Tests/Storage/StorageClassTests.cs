@@ -12,6 +12,7 @@ public sealed class StorageClassTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [Tier2]
     public void Members_are_replaced_one_at_a_time_and_each_successor_votes_before_the_old_member_leaves(int replicas)
     {
         using var simulation = new Simulation();
@@ -76,6 +77,7 @@ public sealed class StorageClassTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_missing_StorageClass_is_reported_and_can_be_corrected_because_no_data_exists_yet(bool recreate)
     {
         using var simulation = new Simulation();

@@ -49,6 +49,7 @@ public sealed class TenantCertificateTests
     /// it starts, which it does every 200 days.
     /// </summary>
     [Fact]
+    [Tier2]
     public void A_client_stays_connected_through_renewals_and_a_CA_rotation()
     {
         using var world = new TenantWorld(Allowing);
@@ -74,6 +75,7 @@ public sealed class TenantCertificateTests
     }
 
     [Fact]
+    [Tier2]
     public void Emptying_the_CA_Secret_invalidates_the_old_certificates_and_issues_new_ones()
     {
         using var world = new TenantWorld(Allowing);
@@ -105,6 +107,7 @@ public sealed class TenantCertificateTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void A_replaced_CA_does_not_return_from_an_outdated_copy(bool isStoreOutdated)
     {
         using var world = new TenantWorld(Allowing);

@@ -54,6 +54,7 @@ public sealed class TenantMoveTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void Reverting_the_spec_cancels_the_move_after_a_crash_at_any_write(bool isFenced)
     {
         var writes = 1;
@@ -72,6 +73,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_status_shows_the_progress_while_the_tenant_stays_ready()
     {
         Hold(isFenced: false);
@@ -89,6 +91,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_change_to_a_third_cluster_cancels_the_first_move()
     {
         AddCluster("third");
@@ -98,6 +101,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_revert_after_the_promotion_moves_the_tenant_back()
     {
         Hold(isFenced: true);
@@ -122,6 +126,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Deleting_the_target_during_the_switchover_resumes_the_source()
     {
         Hold(isFenced: true);
@@ -134,6 +139,7 @@ public sealed class TenantMoveTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void Deleting_the_source_never_deletes_the_copy(bool isPromoted)
     {
         Hold(isFenced: true);
@@ -152,6 +158,7 @@ public sealed class TenantMoveTests : IDisposable
     [InlineData(StoreTenantSpec.Retain, true, Target)]
     [InlineData(StoreTenantSpec.Delete, false, null)]
     [InlineData(StoreTenantSpec.Delete, true, null)]
+    [Tier2]
     public void Deleting_the_StoreTenant_leaves_at_most_one_copy(string policy, bool isPromoted, string? retainedIn)
     {
         Hold(isFenced: true);
@@ -167,6 +174,7 @@ public sealed class TenantMoveTests : IDisposable
     [Theory]
     [InlineData(ProblemReason.SourceNotReady, 2)]
     [InlineData(ProblemReason.HashMismatch, 1)]
+    [Tier2]
     public void A_failed_switchover_is_repeated_once_a_minute_unless_the_copy_differs(ProblemReason reason, int tries)
     {
         Moves.SwitchoverFailure = reason;
@@ -183,6 +191,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_target_without_room_is_reported_and_the_move_continues_when_it_has_room()
     {
         Moves.Rejection = new(8, "the target has room for only 1.0 MiB");

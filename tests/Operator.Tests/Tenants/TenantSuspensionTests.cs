@@ -25,6 +25,7 @@ public sealed class TenantSuspensionTests
     }
 
     [Fact]
+    [Tier2]
     public void The_field_cannot_lift_the_suspension_of_an_administrator()
     {
         using var world = new TenantWorld(Allowing);
@@ -40,6 +41,7 @@ public sealed class TenantSuspensionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_conflicting_Secret_does_not_prevent_a_suspension()
     {
         using var world = new TenantWorld(Allowing);

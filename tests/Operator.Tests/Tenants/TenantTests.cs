@@ -19,6 +19,7 @@ public sealed class TenantTests
     };
 
     [Fact]
+    [Tier2]
     public void A_tenant_gets_its_endpoint_and_credentials_and_then_causes_no_writes()
     {
         using var world = new TenantWorld(Allowing);
@@ -58,6 +59,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void A_namespace_loses_and_regains_access_but_keeps_its_data()
     {
         var selector = new NamespaceSelectorSpec
@@ -94,6 +96,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void Retained_data_is_found_only_by_the_same_name_and_only_with_new_credentials()
     {
         using var world = new TenantWorld(Allowing);
@@ -120,6 +123,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void The_Delete_policy_keeps_the_resource_until_the_data_is_gone()
     {
         using var world = new TenantWorld(Allowing);
@@ -137,6 +141,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void Switching_to_Retain_releases_a_resource_whose_cluster_is_down()
     {
         using var world = new TenantWorld(Allowing);
@@ -161,6 +166,7 @@ public sealed class TenantTests
     [InlineData("Secret", "ResourceConflict")]
     [InlineData("Service", "ResourceConflict")]
     [InlineData("CA", "ResourceConflict")]
+    [Tier2]
     public void What_belongs_to_others_is_never_changed(string existing, string reason)
     {
         using var world = new TenantWorld(Allowing);
@@ -193,6 +199,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void Deleted_objects_are_repaired_and_the_password_follows_the_Secret()
     {
         using var world = new TenantWorld(Allowing);
@@ -230,6 +237,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void Changing_usage_causes_few_writes_and_a_nearly_full_tenant_is_degraded()
     {
         using var world = new TenantWorld(Allowing);
@@ -254,6 +262,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Tier2]
     public void A_tenant_that_the_cluster_has_lost_is_not_recreated_until_its_StoreTenant_is()
     {
         using var world = new TenantWorld(Allowing);
@@ -302,6 +311,7 @@ public sealed class TenantTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void Setup_completes_after_a_crash_at_any_write(bool before)
     {
         using var world = new TenantWorld(Allowing with { MaxPerNamespace = 12 });

@@ -18,6 +18,7 @@ public sealed class CARotationTests
     [InlineData(1, "2026-11-23T10:00:00Z", "spec.tls.rotateCABefore is 2026-11-23T10:00:00Z")]
     [InlineData(1, "2026-11-21T10:00:00Z", null)]
     [InlineData(1, "2026-11-24T10:00:00Z", null)]
+    [Tier2]
     public void CA_rotation_starts_because_of_the_age_of_the_CA_or_because_of_rotateCABefore(
         int days,
         string? rotateBefore,
@@ -148,6 +149,7 @@ public sealed class CARotationTests
     }
 
     [Fact]
+    [Tier2]
     public void Retiring_removes_the_old_CA_from_every_Secret()
     {
         var world = Promoted().IssueAll(Side, World.Now);

@@ -118,6 +118,7 @@ public sealed class CertificateRulesTests
     [InlineData("orders-client-tls")]
     [InlineData("orders-2-server-tls")]
     [InlineData("orders-3-peer-tls")]
+    [Tier2]
     public void A_missing_certificate_is_reissued(string secret)
     {
         var issue = Assert.IsType<IssueCertificate>(new TlsWorld(3).Without(secret).Plan().Step);

@@ -45,6 +45,7 @@ public sealed class ClientModeTests : IDisposable
     [Theory]
     [InlineData(Mutual)]
     [InlineData(Server)]
+    [Tier2]
     public void TLS_can_be_enabled_and_disabled_again_without_client_failures(string mode)
     {
         Start(Plaintext);
@@ -67,6 +68,7 @@ public sealed class ClientModeTests : IDisposable
     [Theory]
     [InlineData(Plaintext, Mutual)]
     [InlineData(Mutual, Plaintext)]
+    [Tier2]
     public void A_second_change_during_the_rolling_update_waits_until_all_members_are_Permissive(
         string first,
         string last

@@ -18,6 +18,7 @@ public sealed class ClientOverlapTests : IDisposable
     public void Dispose() => simulation.Dispose();
 
     [Fact]
+    [Tier2]
     public void A_client_with_the_old_CA_works_until_a_user_confirms_the_rotation()
     {
         var old = Rotate(new TlsSpec());
@@ -49,6 +50,7 @@ public sealed class ClientOverlapTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Without_confirmation_the_rotation_continues_when_the_overlap_ends()
     {
         var old = Rotate(new TlsSpec { CAOverlapSeconds = 2 * 86_400 });
@@ -60,6 +62,7 @@ public sealed class ClientOverlapTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Server_certificates_that_are_renewed_during_the_overlap_come_from_the_old_CA()
     {
         var old = Rotate(new TlsSpec());

@@ -27,6 +27,7 @@ public sealed class SecretAccessTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void An_idle_cluster_lists_its_Secrets_once_a_minute_and_still_replaces_a_deleted_one()
     {
         simulation.Apply(Orders, Scenario.Spec(3));

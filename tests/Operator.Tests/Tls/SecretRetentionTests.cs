@@ -17,6 +17,7 @@ public sealed class SecretRetentionTests : IDisposable
     [Theory]
     [InlineData(Retain)]
     [InlineData(Delete)]
+    [Tier2]
     public void A_recreated_cluster_with_retained_volumes_has_the_same_CAs_and_client_Secret(string earlier)
     {
         Apply(earlier);

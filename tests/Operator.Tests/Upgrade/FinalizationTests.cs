@@ -11,6 +11,7 @@ public sealed class FinalizationTests
     static readonly UpdateWindowSpec[] ClosedWindow = [new() { Schedule = "0 0 1 6 *", DurationSeconds = 60 }];
 
     [Fact]
+    [Tier2]
     public void An_upgrade_can_be_rolled_back_until_it_is_finalized()
     {
         using var world = new UpgradeWorld();
@@ -33,6 +34,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
+    [Tier2]
     public void A_request_that_comes_with_the_image_waits_for_the_rolling_update()
     {
         using var world = new UpgradeWorld();
@@ -48,6 +50,7 @@ public sealed class FinalizationTests
     [InlineData("another default image awaits its window")]
     [InlineData("an update was rolled back")]
     [InlineData("the spec is invalid")]
+    [Tier2]
     public void Nothing_is_finalized_while(string obstacle)
     {
         using var world = new UpgradeWorld();
@@ -63,6 +66,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
+    [Tier2]
     public void The_delay_outlasts_restarts_of_the_operator_and_of_a_member()
     {
         using var world = new UpgradeWorld();
@@ -80,6 +84,7 @@ public sealed class FinalizationTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public void The_delay_starts_over_after_a_suspension_or_another_image(bool isSuspended)
     {
         using var world = new UpgradeWorld();
@@ -104,6 +109,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
+    [Tier2]
     public void A_rejected_finalization_is_reported_and_retried_and_blocks_nothing_else()
     {
         using var world = new UpgradeWorld().SetImage(Next).Settle();
@@ -121,6 +127,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
+    [Tier2]
     public void A_shadow_is_upgraded_and_finalized()
     {
         using var world = Finalized(

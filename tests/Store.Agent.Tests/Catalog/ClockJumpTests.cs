@@ -25,6 +25,7 @@ public sealed class ClockJumpTests
 
     [Theory]
     [MemberData(nameof(Jumps))]
+    [Tier2]
     public void Retention_keeps_everything_that_it_keeps_with_a_correct_clock(int jump, bool isMeasured)
     {
         static IEnumerable<long> Restorable(List<Manifest> backups) =>
@@ -42,6 +43,7 @@ public sealed class ClockJumpTests
 
     [Theory]
     [MemberData(nameof(Jumps))]
+    [Tier2]
     public void A_point_in_time_resolves_to_the_correct_revision_or_lists_it_as_a_candidate(int jump, bool isMeasured)
     {
         var backups = SimulateBackups(jump, isMeasured, RetentionPolicy.Default);

@@ -128,6 +128,7 @@ public sealed class DamageTests
     /// restore a user that was just deleted.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task A_damaged_incremental_backup_with_no_new_revision_blocks_a_restore_until_a_later_one_exists()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -261,6 +262,7 @@ public sealed class DamageTests
     /// fallback must be the latest revision that can still be restored.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task The_latest_intact_recovery_point_is_suggested_when_a_chain_is_damaged()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

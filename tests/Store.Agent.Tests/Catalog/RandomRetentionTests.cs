@@ -10,6 +10,7 @@ namespace Store.Agent.Tests;
 /// Applies random retention flags to weeks of random backups. RetentionFlagTests and RetentionFieldTests show that the
 /// command line and the operator's fields produce the values that are used here.
 /// </summary>
+[AlsoInSoak(Shard.Backups)]
 public sealed class RandomRetentionTests
 {
     static IReadOnlyList<int> AllSeeds => Seeds.For(fixedCount: 30, newCount: 10, soakCount: 500);

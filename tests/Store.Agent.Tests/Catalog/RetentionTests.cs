@@ -147,6 +147,7 @@ public sealed class RetentionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Tier2]
     public void The_whole_PITR_window_can_be_restored_regardless_of_when_full_backups_are_taken(int seed)
     {
         var random = new Random(seed);

@@ -13,6 +13,7 @@ public sealed class KeyRotationTests
     [InlineData(false, 0)]
     [InlineData(false, MergePolicy.MaxRewriteBytes)]
     [InlineData(true, 0)]
+    [Tier2]
     public async Task Every_revision_can_be_restored_after_a_rotation_and_merges(bool usesKeyPair, long rewriteBytes)
     {
         const int perKey = MergePolicy.RunLength + 8;

@@ -187,6 +187,7 @@ public sealed class PublicKeyTests : IDisposable
     /// A restarted agent cannot decrypt earlier backups, so it merges them by packing them together unchanged.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task Incremental_backups_are_still_merged_after_the_agent_restarts()
     {
         using var backups = new BackedUpMachine(KeyFiles.Pair, new MemoryTarget());
@@ -229,6 +230,7 @@ public sealed class PublicKeyTests : IDisposable
 
     [Theory]
     [MemberData(nameof(InvalidKeyFiles))]
+    [Tier2]
     public void An_invalid_or_incomplete_key_file_is_rejected_with_the_reason(string parts, string expected)
     {
         using var rsa = RSA.Create(2048);

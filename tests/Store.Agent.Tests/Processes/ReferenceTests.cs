@@ -9,6 +9,7 @@ namespace Store.Agent.Tests;
 /// Generates store/docs/reference.md from the help output and metrics of the store and the backup agent, and verifies
 /// that the committed file is up to date.
 /// </summary>
+[Tier2]
 public sealed partial class ReferenceTests
 {
     const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Store.Agent.Tests -- --filter ReferenceTests";

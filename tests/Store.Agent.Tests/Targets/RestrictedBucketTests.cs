@@ -24,6 +24,7 @@ public sealed class RestrictedBucketTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_missing_CA_or_encryption_setting_is_reported()
     {
         await using var server = await PrivateCAServer.StartAsync(RespondAsync);
@@ -102,6 +103,7 @@ public sealed class RestrictedBucketTests
     [Theory]
     [InlineData(200)]
     [InlineData(500)]
+    [Tier2]
     public async Task An_endless_response_is_aborted(int status)
     {
         await using var server = await PrivateCAServer.StartAsync(async context =>
@@ -117,6 +119,7 @@ public sealed class RestrictedBucketTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_listing_with_endless_pagination_is_aborted()
     {
         var page = 0;

@@ -32,6 +32,7 @@ public sealed class RestoreVerifierTests
     }
 
     [Fact]
+    [Tier2]
     public async Task The_hash_is_compared_although_a_tenant_has_compacted_since_it_was_computed()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -10,6 +10,7 @@ public sealed class RaftLogTests
     /// shrinks.
     /// </summary>
     [Fact]
+    [Tier2]
     public void The_log_matches_a_list_under_random_operations()
     {
         for (var seed = 1; seed <= 30; seed++)

@@ -12,6 +12,7 @@ public class CommandTreeTests
     [InlineData("etcdctl get", "get", "KEY")]
     [InlineData("did you mean 'history'?", "histroy", "config/")]
     [InlineData("'etcd gateway'", "gateway", "start")]
+    [Tier2]
     public async Task An_unknown_command_gets_a_hint(string expected, params string[] arguments)
     {
         var (code, output, error) = await RunAsync(arguments);
@@ -39,6 +40,7 @@ public class CommandTreeTests
     [InlineData("snapshot restore --wal-dir= f --max-txn-ops=0", "store: --max-txn-ops must be between 1 and")]
     [InlineData("snapshot restore f --at=1", "store: --at requires --location")]
     [InlineData("migrate --from=http://127.0.0.1:1", "store migrate: --data-dir is required")]
+    [Tier2]
     public async Task Invalid_input_prints_one_error_line_and_exits_with_code_1(string line, string expected)
     {
         var (code, output, error) = await RunAsync(line.Split(' '));
@@ -52,6 +54,7 @@ public class CommandTreeTests
     [InlineData("store agent --keep-d", "--keep-daily\n")]
     [InlineData("store --name a --data-d", "--data-dir\n")]
     [InlineData("store snapshot status -w j", "json\n")]
+    [Tier2]
     public async Task Commands_flags_and_values_are_completed(string line, string expected) =>
         Assert.Equal((0, expected, ""), await RunAsync("__complete", "--", line));
 
@@ -62,6 +65,7 @@ public class CommandTreeTests
         Assert.Equal(await RunAsync("--" + name), await RunAsync(name));
 
     [Fact]
+    [Tier2]
     public async Task On_a_terminal_store_without_arguments_first_prints_a_startup_notice_and_a_help_hint()
     {
         var directory = Directory.CreateTempSubdirectory("typed-alone-").FullName;

@@ -71,6 +71,7 @@ public sealed class ConnectionFlagTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_handshake_may_take_as_long_as_the_dial_timeout_and_no_longer()
     {
         var options = Read("--dial-timeout=4s") with { Endpoint = new Uri($"https://{silent.LocalEndpoint}") };
@@ -82,6 +83,7 @@ public sealed class ConnectionFlagTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_connection_that_does_not_respond_to_pings_is_closed()
     {
         // With the default of 10 s for either setting, the deadline would expire first.
@@ -91,6 +93,7 @@ public sealed class ConnectionFlagTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_command_reads_the_size_limits_from_the_environment()
     {
         await using var member = await MemberProcess.StartSingleAsync();

@@ -5,6 +5,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>RandomRetentionTests in Store.Agent.Tests shows what these values retain.</summary>
+[AlsoInSoak(Shard.Backups)]
 public sealed class RetentionFlagTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using static Store.Server.Tests.PastedCommands;
 namespace Store.Server.Tests;
 
 /// <summary>Tests that a suggested command parses back to what it was built from.</summary>
+[AlsoInSoak(Shard.Compatibility)]
 public sealed class SuggestedCommandTests
 {
     static readonly string[] TargetOptions = ["--tenant", "--endpoints", "--cacert", "--password-file", "--user"];

@@ -11,6 +11,7 @@ namespace Store.Server.Tests;
 
 /// <summary>Pastes the suggested undo commands into a shell, and checks which keys they change.</summary>
 [Tier2]
+[AlsoInSoak(Shard.Compatibility)]
 public sealed class SuggestedUndoTests : IAsyncLifetime
 {
     const string Undo = "To undo: ";

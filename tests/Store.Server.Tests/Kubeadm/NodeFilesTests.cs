@@ -21,6 +21,7 @@ public sealed class NodeFilesTests : IDisposable
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
+    [Tier2]
     public void After_a_crash_at_any_point_either_direction_ends_on_the_right_data(bool crashesInRollback, bool resumes)
     {
         var crashes = 0;

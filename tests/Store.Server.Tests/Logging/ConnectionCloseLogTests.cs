@@ -8,6 +8,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Verifies that a member logs why it closes a connection.</summary>
+[Tier2]
 public sealed class ConnectionCloseLogTests
 {
     const string Http2Start = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\0\0\0\u0004\0\0\0\0\0";

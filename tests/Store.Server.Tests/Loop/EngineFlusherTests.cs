@@ -58,6 +58,7 @@ public sealed class EngineFlusherTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task Consecutive_compactions_delete_rows_only_up_to_the_saved_index()
     {
         Write(ManyKeys);

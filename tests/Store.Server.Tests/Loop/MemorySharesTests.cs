@@ -15,6 +15,7 @@ public sealed class MemorySharesTests
     static readonly MemoryBudget Budget = new(640 << 20);
 
     [Fact]
+    [Tier2]
     public async Task Values_and_events_fill_but_do_not_exceed_their_shares_of_the_memory_budget()
     {
         await using var cluster = await StartAsync(0, spare: 1);

@@ -10,6 +10,7 @@ namespace Store.Server.Tests;
 public sealed class ReplacedStateTests
 {
     [Fact]
+    [Tier2]
     public async Task Reads_and_watches_on_an_old_view_succeed_after_the_engine_is_replaced()
     {
         await using var cluster = await StartAsync(3);

@@ -7,6 +7,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests a joining member whose peers have stale member lists or no quorum.</summary>
+[Tier2]
 public sealed class ClusterJoinTests
 {
     const int Stale = 0,

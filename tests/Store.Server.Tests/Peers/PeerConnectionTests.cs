@@ -19,6 +19,7 @@ namespace Store.Server.Tests;
 public sealed class PeerConnectionTests
 {
     [Fact]
+    [Tier2]
     public async Task A_partitioned_member_catches_up_when_the_partition_heals()
     {
         // Replication works as long as either member can connect to the other, so every member is placed behind a
@@ -61,6 +62,7 @@ public sealed class PeerConnectionTests
 
     /// <summary>TCP alone takes about 15 minutes to detect that the connection is dead.</summary>
     [Fact]
+    [Tier2]
     public async Task An_unresponsive_RPC_connection_is_replaced()
     {
         await using var cluster = await StartAsync(0, spare: 3);
@@ -166,6 +168,7 @@ public sealed class PeerConnectionTests
     /// The listener simulates a proxy whose backend is down, which accepts each connection and then closes it.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task An_unreachable_member_is_redialed_with_exponential_backoff()
     {
         await using var cluster = await StartAsync(0, spare: 2);
@@ -201,6 +204,7 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_new_member_joins_after_the_log_was_truncated()
     {
         await using var cluster = await StartAsync(1, spare: 1);

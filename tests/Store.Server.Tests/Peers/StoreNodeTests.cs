@@ -62,6 +62,7 @@ public sealed class StoreNodeTests
 
     /// <summary>Both puts wait for a quorum and are applied in the same batch.</summary>
     [Fact]
+    [Tier2]
     public async Task Each_put_records_the_time_at_which_its_own_entry_was_persisted()
     {
         // A long election timeout prevents the leader from stepping down before it receives both puts.
@@ -200,6 +201,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_removed_member_stops_and_reports_its_removal()
     {
         await using var cluster = await StartAsync(3);
@@ -224,6 +226,7 @@ public sealed class StoreNodeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public async Task A_leader_is_removed_after_it_transfers_leadership(bool removesItself)
     {
         await using var cluster = await StartAsync(2);
@@ -377,6 +380,7 @@ public sealed class StoreNodeTests
     [Theory]
     [InlineData(InitialClusterState.New)]
     [InlineData(InitialClusterState.Existing)]
+    [Tier2]
     public async Task A_member_whose_data_directory_was_wiped_does_not_bootstrap_again(InitialClusterState state)
     {
         await using var cluster = await StartAsync(3);
@@ -399,6 +403,7 @@ public sealed class StoreNodeTests
     /// members before they are listening.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task A_wiped_member_does_not_cast_a_vote_that_would_lose_an_acknowledged_write()
     {
         await using var cluster = await StartAsync(3);

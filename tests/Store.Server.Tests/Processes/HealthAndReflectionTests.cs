@@ -30,6 +30,7 @@ public class HealthAndReflectionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_manually_raised_CORRUPT_alarm_blocks_writes_but_allows_reads()
     {
         await using var store = await MemberProcess.StartSingleAsync();
@@ -56,6 +57,7 @@ public class HealthAndReflectionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_member_that_is_not_ready_lists_its_checks_in_the_format_of_etcd()
     {
         await using var store = await MemberProcess.StartSingleAsync();
@@ -72,6 +74,7 @@ public class HealthAndReflectionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task Both_versions_of_the_reflection_API_describe_the_services()
     {
         await using var store = await MemberProcess.StartSingleAsync();

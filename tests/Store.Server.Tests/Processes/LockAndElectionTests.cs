@@ -56,6 +56,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task The_lock_holder_reacquires_the_lock_with_the_same_lease()
     {
         var lease = await GrantAsync();
@@ -66,6 +67,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task A_canceled_lock_request_deletes_its_key()
     {
         var held = await Locks.LockAsync(new() { Name = Bytes("l") }, cancellationToken: Token);
@@ -81,6 +83,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task Revoking_the_holder_lease_passes_the_lock_on_and_revoking_a_waiter_lease_fails_its_request()
     {
         var (first, second, third) = (await GrantAsync(), await GrantAsync(), await GrantAsync());
@@ -102,6 +105,7 @@ public class LockAndElectionTests : IAsyncLifetime
     /// the candidate's key was deleted.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task A_candidate_whose_key_is_deleted_is_rejected_immediately()
     {
         var (first, second) = (await GrantAsync(), await GrantAsync());
@@ -116,6 +120,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task Errors_have_the_texts_of_etcd_and_the_status_code_Unknown()
     {
         await AssertRejectedAsync("etcdserver: requested lease not found", () =>
@@ -144,6 +149,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task Observers_receive_each_new_leader_and_each_proclaimed_value()
     {
         using var observing = Elections.Observe(new() { Name = Bytes("e") }, cancellationToken: Token);
@@ -185,6 +191,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Tier2]
     public async Task Campaigning_again_with_the_same_lease_keeps_the_leader_key_and_updates_the_value()
     {
         var lease = await GrantAsync();

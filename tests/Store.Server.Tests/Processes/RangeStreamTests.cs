@@ -7,6 +7,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests RangeStream and large unary ranges over gRPC.</summary>
+[Tier2]
 public class RangeStreamTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;

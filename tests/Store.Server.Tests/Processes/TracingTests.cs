@@ -11,6 +11,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Tests the spans that an OpenTelemetry collector receives.</summary>
+[Tier2]
 public class TracingTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -31,6 +31,7 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
+    [Tier2]
     public async Task ALPN_selects_the_HTTP_version_on_the_client_port_and_on_the_metrics_port(string version)
     {
         var metricsUrl = $"https://127.0.0.1:{Ports.Allocate()}";
@@ -51,6 +52,7 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public async Task A_member_serves_plaintext_and_TLS_clients_on_separate_ports_or_on_the_same_port(bool samePort)
     {
         var port = Ports.Allocate();
@@ -95,6 +97,7 @@ public sealed class TlsClientTests : IDisposable
 
     /// <summary>Kubelets and Prometheus use this port, because they have no client certificate.</summary>
     [Fact]
+    [Tier2]
     public async Task Health_and_metrics_are_served_in_plaintext_on_a_separate_port_when_clients_require_mTLS()
     {
         var metricsUrl = $"http://127.0.0.1:{Ports.Allocate()}";
@@ -128,6 +131,7 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
+    [Tier2]
     public async Task The_gateway_serves_clients_that_authenticate_with_mTLS(string version)
     {
         using var known = ca.Sign("known");
@@ -152,6 +156,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_plaintext_client_is_rejected_on_a_TLS_port()
     {
         await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
@@ -186,6 +191,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_client_certificate_must_match_an_allowed_hostname()
     {
         using var allowed = ca.Sign("allowed", null, "app.example.com");
@@ -200,6 +206,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_stalled_handshake_times_out_and_does_not_block_other_clients()
     {
         await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));
@@ -224,6 +231,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task The_TLS_version_and_cipher_suite_follow_the_flags()
     {
         await using var store = await MemberProcess.StartSingleAsync([
@@ -244,6 +252,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task Auto_TLS_generates_a_certificate_and_stores_it_in_the_data_directory()
     {
         await using var store = await MemberProcess.StartSingleAsync("--auto-tls", "--self-signed-cert-validity=2");

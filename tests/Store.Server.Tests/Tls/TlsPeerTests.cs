@@ -40,6 +40,7 @@ public sealed class TlsPeerTests : IDisposable
     string Output => Encoding.UTF8.GetString(log.ToArray());
 
     [Fact]
+    [Tier2]
     public async Task Members_with_mTLS_elect_a_leader_replicate_and_rejoin_after_a_restart()
     {
         await using var cluster = await NodeCluster.StartAsync(3, tls: MutualTls, logger: logger);

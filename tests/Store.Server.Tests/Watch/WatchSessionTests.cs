@@ -85,6 +85,7 @@ public sealed class WatchSessionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_slow_client_buffers_only_its_window_plus_one_batch_and_later_receives_all_events()
     {
         await using var session = new RunningSession(history.Feed);

@@ -186,6 +186,7 @@ public sealed class CommandCostTests
 
     /// <summary>If it did, some members would reject a command that the others apply.</summary>
     [Fact]
+    [AlsoInSoak(Shard.Simulation)]
     public void The_cost_of_a_write_does_not_depend_on_compaction_progress_or_restarts() =>
         Seeds.Run(Seeds.For(fixedCount: 10, newCount: 10, soakCount: 10), seed =>
         {

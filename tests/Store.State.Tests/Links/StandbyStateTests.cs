@@ -74,6 +74,7 @@ public sealed class StandbyStateTests
     }
 
     [Fact]
+    [Tier2]
     public void A_damaged_batch_is_applied_or_rejected_but_never_stops_the_member()
     {
         var source = SourceWith("a");

@@ -17,6 +17,7 @@ public sealed class KeyIndexTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Tier2]
     public void The_index_matches_a_sorted_dictionary_after_random_changes(int seed)
     {
         var random = new Random(seed);

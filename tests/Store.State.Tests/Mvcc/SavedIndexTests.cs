@@ -15,6 +15,7 @@ public sealed class SavedIndexTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Tier2]
     public void Startup_applies_the_writes_and_compactions_that_happened_after_the_index_was_saved(int seed)
     {
         var random = new Random(seed);

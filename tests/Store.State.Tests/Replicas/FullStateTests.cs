@@ -20,6 +20,7 @@ public sealed class FullStateTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Tier2]
     public void A_client_that_writes_before_it_compacts_recovers_after_deleting_its_keys(bool hasCompactedBefore)
     {
         var trio = SmallCluster();

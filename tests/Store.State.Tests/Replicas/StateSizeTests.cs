@@ -42,6 +42,7 @@ public sealed class StateSizeTests
     }
 
     [Fact]
+    [Tier2]
     public void The_size_of_very_many_keys_is_estimated_from_a_sample()
     {
         const int Count = 700_000;

@@ -144,6 +144,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void Retained_history_gives_way_when_memory_is_short()
     {
         const int Limit = 1 << 20;

@@ -167,6 +167,7 @@ public sealed class SharedCapacityTests
     }
 
     [Fact]
+    [Tier2]
     public void Updates_that_a_lagging_follower_has_admitted_keep_neither_root_nor_a_small_tenant_from_adding_keys()
     {
         var attackers = CreateAttackers(6);

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace Store.State.Tests;
 
+[Tier2]
 public sealed class WatchHubTests
 {
     readonly ModelHistory history = new();

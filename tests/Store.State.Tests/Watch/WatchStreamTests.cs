@@ -396,6 +396,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
+    [Tier2]
     public void Many_watchers_with_future_start_revisions_do_not_slow_down_the_stream()
     {
         const int Watchers = 300_000;

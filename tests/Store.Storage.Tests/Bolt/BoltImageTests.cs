@@ -20,6 +20,7 @@ public sealed class BoltImageTests : IDisposable
     [InlineData(2, 1)]
     [InlineData(3, 300)]
     [InlineData(4, 60_000)]
+    [Tier2]
     public void Key_value_pairs_round_trip(int seed, int pairs)
     {
         var buckets = Random(seed, pairs);

@@ -103,6 +103,7 @@ public sealed class DataDirectoryCrashTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Tier2]
     public async Task A_member_starts_after_a_crash_at_any_file_operation_of_two_installations(bool logFirst)
     {
         using var leader = new StoredMember(directory["leader"], One with { Member = new(0xa2) });
@@ -164,6 +165,7 @@ public sealed class DataDirectoryCrashTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_crash_at_any_file_operation_of_a_quarantine_never_hides_the_loss_of_the_log()
     {
         using (var member = Start())

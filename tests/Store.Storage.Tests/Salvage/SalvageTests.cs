@@ -62,6 +62,7 @@ public sealed class SalvageTests : IDisposable
     [InlineData("current")]
     [InlineData("identity")]
     [InlineData("index")]
+    [Tier2]
     public void Losing_a_metadata_file_loses_no_data(string pattern)
     {
         var member = WriteMember(compactsLog: true);
@@ -86,6 +87,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_complete_log_is_enough_to_rebuild_the_whole_state()
     {
         var member = WriteMember(compactsLog: false);
@@ -97,6 +99,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_lost_segment_header_or_appended_zeros_cause_no_data_loss()
     {
         var member = WriteMember(compactsLog: true);
@@ -109,6 +112,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Every_damaged_table_file_is_reported_and_leaves_no_key_verified()
     {
         var member = WriteMember(compactsLog: true);
@@ -124,6 +128,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_files_that_a_truncated_file_list_omits_are_recovered()
     {
         var member = new RandomMember(new(3));
@@ -142,6 +147,7 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_incomplete_file_of_an_interrupted_flush_causes_no_data_loss()
     {
         var member = WriteMember(compactsLog: true);

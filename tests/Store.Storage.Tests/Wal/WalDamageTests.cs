@@ -94,6 +94,7 @@ public sealed class WalDamageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void Zeroing_a_segment_from_any_offset_never_loses_data_silently()
     {
         for (var from = Frame.Sector * 2; from < ends[^1]; from += from > ends[^3] ? 1 : 5)
@@ -162,6 +163,7 @@ public sealed class WalDamageTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_flipped_bit_anywhere_in_a_record_is_rejected()
     {
         var random = new Random(7);

@@ -31,15 +31,15 @@ public static class Seeds
     public static bool AreChosen => Chosen() is not null;
 
     /// <summary>Returns the seeds of the current tier.</summary>
-    /// <param name="fixedCount">The number of seeds, starting at 1, that tiers 1 and 2 always run.</param>
+    /// <param name="fixedCount">The number of seeds, starting at 1, that tier 2 runs. Tier 1 runs a quarter.</param>
     /// <param name="newCount">The number of new seeds in tier 2.</param>
     /// <param name="soakCount">The number of new seeds in tier 3.</param>
-    /// <param name="regressions">Seeds that found a bug, which every tier runs.</param>
+    /// <param name="regressions">Seeds that found a bug, which tiers 2 and 3 run.</param>
     public static IReadOnlyList<int> For(int fixedCount, int newCount, int soakCount, params int[] regressions) =>
         Chosen()
         ?? Selection.Current.Tier switch
         {
-            1 => [.. regressions.Union(Enumerable.Range(1, fixedCount))],
+            1 => [.. Enumerable.Range(1, (fixedCount + 3) / 4)],
             2 =>
             [
                 .. regressions.Union(Enumerable.Range(1, fixedCount)),
