@@ -69,6 +69,8 @@ public sealed class KubernetesStandbyTests
         await Kubectl.RunAsync("wait", "--for=create", $"statefulset/{East}-1", "-n", Namespace, "--timeout=2m");
         var recreated = await Kubectl.RunAsync("get", "statefulset", $"{East}-1", "-n", Namespace, "-o", "yaml");
         Assert.Contains("--sites=", recreated, StringComparison.Ordinal);
+        // The restarted primary would wait for a standby that is deleted before their first contact.
+        await Wait.UntilAsync(() => TryPutAsync(East, "restarted"), TimeSpan.FromMinutes(2));
         await Kubectl.RunAsync("delete", "storecluster", West, "-n", Namespace, "--wait=false");
         await pair.UntilAsync(East, "the detachment", status =>
             StoreClusterFixture.Ready(status) && !status.GetProperty("replication").TryGetProperty("stage", out _)
@@ -114,6 +116,9 @@ public sealed class KubernetesStandbyTests
         CallAsync(site, (channel, options) =>
             new KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }, options).ResponseAsync
         );
+
+    static async Task<bool> TryPutAsync(string site, string key) =>
+        await Record.ExceptionAsync(() => PutAsync(site, key)) is null;
 
     static Task<List<string>> ListKeysAsync(string site) => CallAsync(site, async (channel, options) =>
         {
