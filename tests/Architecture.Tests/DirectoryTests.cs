@@ -49,6 +49,7 @@ public sealed partial class DirectoryTests
 
     [Theory]
     [MemberData(nameof(ProductProjects))]
+    [Tier2]
     public void The_directories_of_a_project_have_no_circular_dependencies(string name)
     {
         var cycle = FindCycle(ReferencesBetweenDirectories(Project.All[name]));
@@ -56,6 +57,7 @@ public sealed partial class DirectoryTests
     }
 
     [Fact]
+    [Tier2]
     public void The_directories_of_the_state_machine_use_only_lower_layers()
     {
         var project = Project.All["Store.State"];

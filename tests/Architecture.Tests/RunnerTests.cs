@@ -14,6 +14,7 @@ public sealed class RunnerTests : IDisposable
     public async Task A_run_with_only_passing_tests_passes() => Assert.True((await RunAsync("Passes")).HasPassed);
 
     [Fact]
+    [Tier2]
     public async Task A_run_without_tests_fails() => Assert.False((await RunAsync("DoesNotExist")).HasPassed);
 
     [Theory]
@@ -25,6 +26,7 @@ public sealed class RunnerTests : IDisposable
     [InlineData("IsExplicit", "No tier runs this test")]
     [InlineData("IsInNoTier", "No tier runs this test")]
     [InlineData("FailsAfterItsServerHasExited", "--- the server exited with code 3\nlast words")]
+    [Tier2]
     public async Task A_faulty_test_fails_the_run(string method, string message)
     {
         File.Delete(Path.Combine(Path.GetDirectoryName(FaultySuite)!, "has-run"));
@@ -34,6 +36,7 @@ public sealed class RunnerTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task The_summary_ends_with_the_name_message_and_line_of_each_failure()
     {
         var summary = await RunAsync("Passes", "FailsAfterItsServerHasExited");

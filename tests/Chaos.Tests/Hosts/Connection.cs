@@ -123,10 +123,8 @@ sealed class Connection(
         return new(MethodType.ServerStreaming, method.Service.FullName, method.Name, marshaller, marshaller);
     }
 
-    static IMessage Combine(List<IMessage> responses)
+    static RangeResponse Merge(List<IMessage> responses)
     {
-        if (responses[^1] is not RangeStreamResponse)
-            return responses[^1];
         var whole = new RangeResponse();
         foreach (var chunk in responses.Cast<RangeStreamResponse>())
             whole.MergeFrom(chunk.RangeResponse);
@@ -140,7 +138,7 @@ sealed class Connection(
         try
         {
             return await call.ResponseStream.ReadAllAsync().ToListAsync() is [_, ..] responses
-                ? (Combine(responses), Status.DefaultSuccess)
+                ? (responses is [RangeStreamResponse, ..] ? Merge(responses) : responses[^1], Status.DefaultSuccess)
                 : (null, new(StatusCode.Unknown, "The stream ended without a response."));
         }
         catch (RpcException e)

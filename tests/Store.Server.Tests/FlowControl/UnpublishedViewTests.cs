@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Store.Node.Loop;
 using Store.Rpc.FlowControl;
 using Store.State.Views;
-using Testing.State;
 using Xunit;
 
 namespace Store.Server.Tests;

@@ -17,7 +17,8 @@ public sealed class RandomSlicingTests
     public void Sliced_commands_have_the_same_responses_rows_and_events_as_unsliced_commands()
     {
         Dictionary<string, int> seen = [];
-        foreach (var seed in Seeds.For(fixedCount: 60, newCount: 30, soakCount: 600))
+        var seeds = Seeds.For(fixedCount: 60, newCount: 30, soakCount: 600);
+        foreach (var seed in seeds)
         {
             var run = new Run(seed, seen);
             for (var step = 0; step < 500; step++)
@@ -34,7 +35,7 @@ public sealed class RandomSlicingTests
         }
         string[] expected = ["DeleteRange", "Txn", "LeaseRevoke", "Restore", "locked", "interleaved", "reopened"];
         if (!Seeds.AreChosen)
-            Assert.All(expected, kind => Assert.InRange(seen.GetValueOrDefault(kind), 20, int.MaxValue));
+            Assert.All(expected, kind => Assert.InRange(seen.GetValueOrDefault(kind), seeds.Count / 3, int.MaxValue));
     }
 
     sealed class Run(int seed, Dictionary<string, int> seen)
