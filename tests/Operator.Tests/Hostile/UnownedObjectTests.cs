@@ -87,6 +87,7 @@ public sealed class UnownedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_status_that_names_a_Kubernetes_system_Lease_does_not_block_the_operator()
     {
         using var simulation = new Simulation();

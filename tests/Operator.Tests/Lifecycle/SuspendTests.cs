@@ -50,6 +50,7 @@ public sealed class SuspendTests
     }
 
     [Fact]
+    [Tier2]
     public void Suspending_removes_only_the_pods_and_the_budget_and_resuming_preserves_the_data()
     {
         using var simulation = new Simulation();

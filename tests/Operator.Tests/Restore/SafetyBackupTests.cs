@@ -73,6 +73,7 @@ public sealed class SafetyBackupTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(0)]
+    [Tier2]
     public void Clients_are_served_again_if_the_restore_is_deleted_while_the_members_stop(int running)
     {
         Start(Confirmed);
@@ -82,6 +83,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_that_is_suspended_while_quiesced_serves_clients_after_it_resumes()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -106,6 +108,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_on_a_lost_node_does_not_prevent_the_final_backup()
     {
         simulation.ApplyBackedUp(Cluster, Spec(3) with { Healing = new() { Mode = HealingSpec.Manual } });
@@ -135,6 +138,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_restore_without_a_safety_backup_does_not_restart_the_members_and_retains_their_volumes()
     {
         Start(Confirmed with { SafetyBackup = StoreRestoreSpec.None });

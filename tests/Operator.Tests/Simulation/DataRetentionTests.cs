@@ -26,6 +26,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_recreated_while_its_pods_terminate_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -55,6 +56,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_reapplied_with_fewer_members_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -65,6 +67,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_StoreCluster_that_is_deleted_while_scaling_down_to_one_member_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -119,6 +122,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
+    [Tier2]
     public void IgnoreVolumesOf_starts_an_empty_cluster_and_retains_the_old_volumes()
     {
         using var simulation = CreateCluster(3);

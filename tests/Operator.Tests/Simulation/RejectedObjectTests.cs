@@ -84,6 +84,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void Volumes_are_expanded_while_a_policy_rejects_StatefulSet_changes()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -109,6 +110,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_lost_member_is_removed_while_a_quota_rejects_certificate_Secrets()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -159,6 +161,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_scales_while_a_webhook_overrides_a_PVC_label()
     {
         using var simulation = CreateCluster(Scenario.Spec(1));
@@ -203,6 +206,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_can_scale_back_after_its_member_Services_are_rejected()
     {
         StoreClusterSpec Exposed(int replicas) =>
@@ -246,6 +250,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
+    [Tier2]
     public void A_finalizer_on_the_StatefulSet_of_a_removed_member_does_not_block_scaling_down()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));

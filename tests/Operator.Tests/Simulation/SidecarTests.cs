@@ -6,6 +6,7 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>A crashing sidecar makes its pod unready, which must affect neither clients nor updates.</summary>
+[Tier2]
 public sealed class SidecarTests : IDisposable
 {
     const string Orders = Scenario.Cluster;
@@ -29,7 +30,6 @@ public sealed class SidecarTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    [Tier2]
     public void A_corrected_spec_is_rolled_out_and_routing_no_longer_depends_on_the_operator(int replicas)
     {
         CrashAgents(replicas);
@@ -41,7 +41,6 @@ public sealed class SidecarTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
     public void A_lost_member_is_replaced_while_all_agents_crash()
     {
         CrashAgents(replicas: 3);

@@ -108,6 +108,7 @@ public sealed class UserActionTests
 
     /// <summary>The PVCs of removed members are retained too.</summary>
     [Fact]
+    [Tier2]
     public void Switching_to_Retain_after_scaling_down_keeps_all_PVCs_when_the_StoreCluster_is_deleted()
     {
         var storage = new StorageSpec
@@ -201,6 +202,7 @@ public sealed class UserActionTests
     /// Volumes never shrink, so neither the quota nor the volume of a replacement member gets smaller.
     /// </summary>
     [Fact]
+    [Tier2]
     public void Reducing_the_storage_size_has_no_effect()
     {
         using var simulation = CreateCluster(SpecWithSize("8Gi"));
@@ -312,6 +314,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_cluster_bootstraps_from_an_etcdctl_snapshot_file()
     {
         const string Url = "https://files.example/etcd.db";
@@ -542,6 +545,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
+    [Tier2]
     public void A_slow_learner_does_not_cause_repeated_status_writes()
     {
         using var simulation = CreateCluster(Scenario.Spec(1));

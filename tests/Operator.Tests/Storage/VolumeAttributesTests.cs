@@ -9,6 +9,7 @@ namespace Operator.Tests;
 public sealed class VolumeAttributesTests
 {
     [Fact]
+    [Tier2]
     public void A_new_class_is_set_on_existing_PVCs_in_place_and_stays_when_the_field_is_removed()
     {
         using var simulation = new Simulation();
@@ -24,6 +25,7 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
+    [Tier2]
     public void An_API_server_that_drops_the_field_is_reported_and_causes_no_hot_loop()
     {
         using var simulation = new Simulation();
@@ -58,6 +60,7 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
+    [Tier2]
     public void An_empty_StorageClass_name_is_set_on_the_PVCs_and_replaces_no_member()
     {
         using var simulation = new Simulation();

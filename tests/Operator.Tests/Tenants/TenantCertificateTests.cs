@@ -18,6 +18,7 @@ public sealed class TenantCertificateTests
         "etcd-apiserver-etcd-client/tls.crt",
         "etcd-apiserver-etcd-client/tls.key"
     )]
+    [Tier2]
     public void The_Secrets_have_exactly_the_entries_of_their_format(string format, string ca, string crt, string key)
     {
         using var world = new TenantWorld(Allowing);

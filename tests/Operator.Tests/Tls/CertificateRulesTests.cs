@@ -20,6 +20,7 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
+    [Tier2]
     public void Certificates_issued_while_the_clock_was_ahead_are_reissued()
     {
         var world = new TlsWorld(1);

@@ -58,6 +58,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_client_with_a_certificate_works_while_the_mode_changes_between_Server_and_Mutual()
     {
         Start(Server);
@@ -88,6 +89,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_change_that_is_reverted_during_the_rolling_update_does_not_affect_the_client()
     {
         Start(Plaintext);
@@ -97,6 +99,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void The_NetworkPolicy_admits_other_namespaces_only_when_every_member_requires_a_certificate()
     {
         Start(Permissive);
@@ -107,6 +110,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_plaintext_cluster_gets_its_certificates_from_cert_manager_when_TLS_is_turned_on()
     {
         simulation.InstallCertManager();

@@ -45,6 +45,7 @@ public sealed class EngineFlusherTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task Compaction_deletes_no_rows_until_an_index_that_does_not_need_them_is_saved()
     {
         Write(ManyKeys);
@@ -82,6 +83,7 @@ public sealed class EngineFlusherTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_member_reads_no_rows_at_startup_after_a_graceful_shutdown()
     {
         Write(ManyKeys);
@@ -92,6 +94,7 @@ public sealed class EngineFlusherTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public void A_few_large_values_are_not_read_again_after_a_graceful_shutdown()
     {
         var value = ByteString.CopyFrom(new byte[1 << 20]);

@@ -77,6 +77,7 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
+    [Tier2]
     public async Task An_RPC_uses_the_reachable_URL_of_a_member_with_multiple_peer_URLs()
     {
         await using var cluster = await StartAsync(0, spare: 2);
@@ -128,6 +129,7 @@ public sealed class PeerConnectionTests
     /// would stop.
     /// </summary>
     [Fact]
+    [Tier2]
     public async Task Dialing_an_unresponsive_member_throws_an_IO_error_instead_of_a_cancellation()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -100,6 +100,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
+    [Tier2]
     public async Task Members_publish_their_attributes_and_the_cluster_version_is_set()
     {
         await using var cluster = await StartAsync(3);
@@ -248,6 +249,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
+    [Tier2]
     public async Task A_lease_is_renewed_through_a_follower_and_revoked_when_it_expires()
     {
         await using var cluster = await StartAsync(3);
@@ -268,6 +270,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
+    [Tier2]
     public async Task Leadership_is_transferred_to_the_requested_member()
     {
         await using var cluster = await StartAsync(3);

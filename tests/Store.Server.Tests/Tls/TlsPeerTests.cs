@@ -102,6 +102,7 @@ public sealed class TlsPeerTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task A_peer_certificate_must_match_an_allowed_hostname_and_must_not_be_revoked()
     {
         using var known = ca.Sign("known", null, "127.0.0.1", "localhost");
@@ -156,6 +157,7 @@ public sealed class TlsPeerTests : IDisposable
     }
 
     [Fact]
+    [Tier2]
     public async Task Peers_connect_with_self_signed_certificates_when_auto_TLS_is_enabled()
     {
         await using var cluster = await NodeCluster.StartAsync(

@@ -20,6 +20,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
+    [Tier2]
     public void A_write_waits_for_at_most_one_batch_of_lease_revocations()
     {
         var trio = CreateTrioWithLeases();
