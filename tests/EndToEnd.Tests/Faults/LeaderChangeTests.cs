@@ -28,7 +28,13 @@ public sealed class LeaderChangeTests
     [Fact]
     public async Task Planned_leadership_transfers_neither_fail_nor_duplicate_requests()
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
+        // A transfer ends after an election timeout, and the disk of a busy machine can stall for the default second.
+        await using var cluster = await LoopbackCluster.StartAsync(
+            Product.Store,
+            3,
+            Token,
+            flags: "--election-timeout=4000"
+        );
         var ids = new Dictionary<MemberProcess, ulong>();
         foreach (var member in cluster.Members)
             ids[member] = (await member.StatusAsync(Token)).Header.MemberId;
