@@ -370,8 +370,7 @@ public sealed class StoreNode : IAsyncDisposable
             attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
             // Stop waiting on shutdown, because the proposal takes seconds to fail if there is no leader.
             var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }).WaitAsync(stopping.Token);
-            if (reply.Error == StoreError.Stopped)
-                return;
+            // Stopped is retried too. A new member gets it until it has applied the entry that adds it.
             if (reply.Error == StoreError.None && IsPublished())
                 break;
             await Task.Delay(PublishRetryDelay, time, stopping.Token);
