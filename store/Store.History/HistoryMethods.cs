@@ -31,13 +31,13 @@ public static class HistoryMethods
     )
     {
         var contexts = new HistoryContextFactory(node, identity, flow, agents, options);
-        var writer = new RestoreWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
+        var writer = new KeyUndoWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
         return
         [
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
             .. Methods(new ActivityHandler(contexts)),
             .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
-            .. Methods(new TenantRestoreHandler(node, tenants, new(node, options), agents)),
+            .. Methods(new TenantRewindHandler(node, tenants, new(node, options), agents)),
         ];
     }
 
@@ -45,7 +45,7 @@ public static class HistoryMethods
         HistoryStatusHandler status,
         ChangesHandler changes,
         RangeHistoryHandler ranges,
-        RestoreHandler restores
+        KeyUndoHandler restores
     ) =>
         [
             new Unary<BoundsRequest>(status.BoundsAsync, AnyUser, Unmetered, "history/bounds")
@@ -104,12 +104,12 @@ public static class HistoryMethods
             Read<UsageRequest>(activity.UsageAsync, r => (r.Key, r.RangeEnd), "history/usage"),
         ];
 
-    public static RpcMethod[] Methods(TenantRestoreHandler tenants) =>
+    public static RpcMethod[] Methods(TenantRewindHandler tenants) =>
         [
             new Unary<TenantRestoreRequest>(tenants.RestoreAsync, RootOnly, ManagesAuth | Unmetered, "tenant/restore")
             {
                 Flow = FlowClass.LongRunning,
-                Validate = TenantRestoreHandler.Validate,
+                Validate = TenantRewindHandler.Validate,
                 Subject = request => new(request) { IsDryRun = request.DryRun },
             },
         ];

@@ -23,7 +23,7 @@ sealed class StoreRestoreController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
-    TenantRestorer tenants,
+    TenantRewinder tenants,
     Action<ObjectKey> enqueueCluster,
     EventRecorder events,
     TimeProvider time

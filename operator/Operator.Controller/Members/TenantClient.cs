@@ -160,28 +160,28 @@ sealed class TenantClient(MemberSession member)
         );
 
     /// <summary>Plans or starts the restore that <paramref name="restore"/> specifies.</summary>
-    public Task<TenantRestoreResponse> RestoreAsync(string name, StoreRestore restore, TenantRestoreCall kind)
+    public Task<TenantRewindResponse> RestoreAsync(string name, StoreRestore restore, TenantRewindCall kind)
     {
         var request = new TenantRestoreRequest
         {
             Name = name,
             Token = restore.Metadata.Uid,
-            DryRun = kind == TenantRestoreCall.DryRun,
+            DryRun = kind == TenantRewindCall.DryRun,
             To = restore.Spec.Time is { } time
                 ? new() { TimeMs = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds() }
                 : new() { Revision = restore.Spec.Revision ?? 0 },
         };
-        return member.TryAsync<TenantRestoreResponse>(
+        return member.TryAsync<TenantRewindResponse>(
             async () =>
             {
                 var options = request.DryRun ? member.LongTimeout : member.Options(RestoreTimeout);
                 var response = await member.Tenants.RestoreAsync(request, options);
                 return request.DryRun
-                    ? new TenantRestoreResponse.Planned(
+                    ? new TenantRewindResponse.Planned(
                         response.Plan.To.Revision,
                         response.Plan.Recreated + response.Plan.Changed + response.Plan.Deleted
                     )
-                    : new TenantRestoreResponse.Started(Read(response.Tenant.Operation));
+                    : new TenantRewindResponse.Started(Read(response.Tenant.Operation));
             },
             error =>
                 error.Code
@@ -189,8 +189,8 @@ sealed class TenantClient(MemberSession member)
                         or StatusCode.FailedPrecondition
                         or StatusCode.ResourceExhausted
                         or StatusCode.NotFound
-                    ? new TenantRestoreResponse.Rejected(error.Detail)
-                    : new TenantRestoreResponse.Unknown(error.Message)
+                    ? new TenantRewindResponse.Rejected(error.Detail)
+                    : new TenantRewindResponse.Unknown(error.Message)
         );
     }
 

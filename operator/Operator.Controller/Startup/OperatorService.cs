@@ -189,7 +189,7 @@ sealed partial class OperatorService(
             caches,
             agents,
             backupRequester,
-            new TenantRestorer(tenantObserver, hosts, caches, guard, time),
+            new TenantRewinder(tenantObserver, hosts, caches, guard, time),
             queues.Clusters.Add,
             events,
             time

@@ -49,7 +49,7 @@ static class ActivityFormat
         );
         if (group.Restorable == 0 && !group.Terminating)
             yield break;
-        if (RestoreSelection.Undoing(group, run.Keys) is not { } selection)
+        if (UndoSelection.Undoing(group, run.Keys) is not { } selection)
             yield break;
         yield return $"  To undo: {run.Commands.Restore(selection)}";
         if (group.HasLaterVersions)

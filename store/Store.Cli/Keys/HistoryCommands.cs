@@ -27,7 +27,7 @@ public static class HistoryCommands
             ChangesCommand.Create(),
             DiffCommand.Create(),
             ShowCommand.Create(),
-            RestoreKeysCommand.Create(),
+            UndoCommand.Create(),
             RevertCommand.Create(),
             EraseHistoryCommand.Create(),
         ];

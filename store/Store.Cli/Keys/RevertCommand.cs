@@ -25,9 +25,9 @@ static class RevertCommand
         new Command("revert", Description)
         {
             new Argument<string>("REVISION"),
-            RestoreWorkflow.DryRun,
+            KeyUndoWorkflow.DryRun,
             Vocabulary.Yes,
-            RestoreWorkflow.Raw,
+            KeyUndoWorkflow.Raw,
         }.WithAction(RunAsync, when: null);
 
     static Task<int> RunAsync(HistoryInvocation run)
@@ -41,11 +41,11 @@ static class RevertCommand
                 "the first write to a store is revision 2; run 'store history' to list the revisions that can be"
                     + " reverted"
             );
-        var request = new RevertRequest { Revision = revision, Raw = run.Has(RestoreWorkflow.Raw) };
-        return new RestoreWorkflow(run, restoresAll: false, (step, planned) =>
+        var request = new RevertRequest { Revision = revision, Raw = run.Has(KeyUndoWorkflow.Raw) };
+        return new KeyUndoWorkflow(run, restoresAll: false, (step, planned) =>
         {
-            request.DryRun = step == RestoreStep.Plan;
-            request.CheckOnly = step == RestoreStep.Check;
+            request.DryRun = step == KeyUndoStep.Plan;
+            request.CheckOnly = step == KeyUndoStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RevertAsync(request);
         }).RunAsync(found => throw BypassesApiServer(run, revision, found));

@@ -18,7 +18,7 @@ sealed class DeletionMarks(ObjectHistory history, EncryptedValues encrypted, boo
     const long MaxUninstallMs = 10 * 60_000;
 
     /// <summary>Returns the last revision before the deletions that a plan undoes.</summary>
-    public async Task<long> BeforeAllAsync(ObjectRestorePlan plan)
+    public async Task<long> BeforeAllAsync(ObjectUndoPlan plan)
     {
         var owners = plan.Objects.Where(each => each.IsEncryptedCreation && plan.Undone.Contains(each.Key));
         var latestRecords =

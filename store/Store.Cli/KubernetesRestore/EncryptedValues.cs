@@ -87,12 +87,12 @@ sealed class EncryptedValues(MemberConnection connection, ApiServer server, Canc
 
     /// <summary>Decrypts a value of any age, by storing it briefly.</summary>
     /// <exception cref="ConfigurationException">The API server did not return the object.</exception>
-    public async Task<RestoredObject> DecryptAsync(KubernetesKey key, ByteString value)
+    public async Task<EarlierObject> DecryptAsync(KubernetesKey key, ByteString value)
     {
         var type = await TypeOfAsync(key) ?? throw new ConfigurationException("the API server does not serve its type");
         var (resource, response) = await ListAsync(type, key, await StoreBrieflyAsync(key, value));
         return resource is null ? throw new ConfigurationException(Rejection(response))
-            : RestoredObject.Mismatch(key, resource) is { } mismatch ? throw new ConfigurationException(mismatch)
+            : EarlierObject.Mismatch(key, resource) is { } mismatch ? throw new ConfigurationException(mismatch)
             : new(key, type, resource);
     }
 

@@ -5,7 +5,7 @@ namespace Store.Cli.KubernetesRestore;
 
 /// <summary>Matches keys with a request. Only the key decides, not what its value claims.</summary>
 /// <param name="prefix">The API server's prefix.</param>
-sealed class ObjectFilter(ObjectRestoreRequest request, IReadOnlyList<ResourceSelector> selectors, string prefix)
+sealed class ObjectFilter(ObjectUndoRequest request, IReadOnlyList<ResourceSelector> selectors, string prefix)
 {
     readonly HashSet<string> keys = new(request.Keys, StringComparer.Ordinal);
 
@@ -22,7 +22,7 @@ sealed class ObjectFilter(ObjectRestoreRequest request, IReadOnlyList<ResourceSe
         : prefix;
 
     /// <summary>Returns the longest text with which the keys of a request start.</summary>
-    public static string CommonStart(ObjectRestoreRequest request) =>
+    public static string CommonStart(ObjectUndoRequest request) =>
         request.Keys.Count == 0
             ? request.KeyPrefix
             : request.Keys.Aggregate((start, key) => start[..start.AsSpan().CommonPrefixLength(key)]);

@@ -19,7 +19,7 @@ sealed class ObjectPlanner(
     ApiServer server,
     EncryptedValues encrypted,
     long revision,
-    ObjectRestoreRequest request,
+    ObjectUndoRequest request,
     SuggestedCommands commands,
     CancellationToken cancellation
 )
@@ -42,7 +42,7 @@ sealed class ObjectPlanner(
             await Volumes.BindAsync(claim);
         return
         [
-            .. RestoreOrder
+            .. ObjectUndoOrder
                 .Sort(planned.Values)
                 .Select(each => each with { Notes = [.. each.Notes.Select(note => ControlCharacters.Escape(note))] }),
         ];
@@ -115,7 +115,7 @@ sealed class ObjectPlanner(
             return await DecideEncryptedAsync(versions, isDeleted);
         if (KubernetesObject.Read(versions.Restored) is not { } resource)
             return Unrestorable(key, "the stored value is malformed or too large");
-        if (RestoredObject.Mismatch(key, resource) is { } mismatch)
+        if (EarlierObject.Mismatch(key, resource) is { } mismatch)
             return new(key, ObjectAction.Unrestorable, [mismatch]);
         var decision = isDeleted ? ForDeleted(versions) : await ForExistingAsync(versions, resource);
         if (decision.IsCreation && key.Resource.Directory == VolumeBindings.Volumes)
@@ -150,7 +150,7 @@ sealed class ObjectPlanner(
             return Unrestorable(key, $"the API server serves no compatible version of {resource.Text("apiVersion")}");
         if (type.Kind != resource.Kind() || type.IsNamespaced != key.Resource.IsNamespaced)
             return new(key, ObjectAction.Unrestorable, ["the stored value has another type than its key"]);
-        return RestoredObject.Read(key, type, decision.Restored!) is null
+        return EarlierObject.Read(key, type, decision.Restored!) is null
             ? Unrestorable(key, $"it cannot be converted from {resource.Text("apiVersion")} to {type.ApiVersion}")
             : decision with
             {

@@ -12,7 +12,7 @@ namespace Store.Cli.KubernetesRestore;
 sealed record WriteOutcome(ApiResponse Response, bool IsOwn, string? Error);
 
 /// <summary>Creates and replaces single objects through the API server.</summary>
-sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, CancellationToken cancellation)
+sealed class ObjectWriter(ApiServer server, ObjectUndoRequest request, CancellationToken cancellation)
 {
     /// <summary>How long the API server may take to serve a restored CRD. With several servers, it waits 5 s.</summary>
     static readonly TimeSpan EstablishTimeout = TimeSpan.FromSeconds(20);
@@ -22,7 +22,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     readonly Stopwatch waited = new();
     ApiType? awaited;
 
-    public async Task<WriteOutcome> CreateAsync(RestoredObject restored, PlannedObject planned, List<string> notes)
+    public async Task<WriteOutcome> CreateAsync(EarlierObject restored, PlannedObject planned, List<string> notes)
     {
         var body = ServerManagedFields.ForCreate(restored.Key, restored.Resource);
         Ownership.MarkUnfinished(body);
@@ -55,7 +55,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
         }
     }
 
-    public async Task<WriteOutcome> ReplaceAsync(RestoredObject restored) =>
+    public async Task<WriteOutcome> ReplaceAsync(EarlierObject restored) =>
         OutcomeOf(
             await Retries.UpdateAsync(
                 server,
@@ -74,7 +74,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     /// Waits until a quota's status has its limits, because admission enforces only those. Returns the reason for a
     /// failure, or <c>null</c>.
     /// </summary>
-    public async Task<string?> AwaitQuotaAsync(RestoredObject quota)
+    public async Task<string?> AwaitQuotaAsync(EarlierObject quota)
     {
         for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < QuotaTimeout; )
         {
@@ -89,7 +89,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     }
 
     /// <summary>Handles an object that is in the way. Returns <c>null</c> to attempt the creation again.</summary>
-    async Task<WriteOutcome?> ResolveConflictAsync(RestoredObject restored, List<string> notes)
+    async Task<WriteOutcome?> ResolveConflictAsync(EarlierObject restored, List<string> notes)
     {
         var live = await server.GetAsync(restored.Path, cancellation);
         if (live.Status == HttpStatusCode.NotFound || live.Body.IsTerminating())
@@ -108,7 +108,7 @@ sealed class ObjectWriter(ApiServer server, ObjectRestoreRequest request, Cancel
     }
 
     /// <summary>Waits briefly, unless the restore has already waited that long for this resource type.</summary>
-    async Task<bool> PauseAsync(TimeSpan limit, RestoredObject restored)
+    async Task<bool> PauseAsync(TimeSpan limit, EarlierObject restored)
     {
         if (awaited != restored.Type)
             waited.Restart();

@@ -46,7 +46,7 @@ static class OmittedObjects
     )
     {
         var owners = resource.Items("metadata", "ownerReferences").ToList();
-        if (owners is [] || key.Namespace is null || RestoreOrder.IsRestriction(key) || !owners.TrueForAll(IsPod))
+        if (owners is [] || key.Namespace is null || ObjectUndoOrder.IsRestriction(key) || !owners.TrueForAll(IsPod))
             return null;
         foreach (var owner in owners)
         {

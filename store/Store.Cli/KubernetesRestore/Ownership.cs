@@ -45,12 +45,12 @@ sealed class Ownership(
             }
         );
 
-    public static IEnumerable<OwnerReference> ReferencesOf(RestoredObject restored) =>
+    public static IEnumerable<OwnerReference> ReferencesOf(EarlierObject restored) =>
         OwnersOf(restored.Resource).Select(ReferenceOf);
 
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
     /// <param name="isAdoption">Whether the object was never deleted, so that it still has its field managers.</param>
-    public async Task<string?> RestoreAsync(RestoredObject restored, bool isAdoption, List<string> notes)
+    public async Task<string?> RestoreAsync(EarlierObject restored, bool isAdoption, List<string> notes)
     {
         var owners = new List<JsonNode>();
         var newUids = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -156,7 +156,7 @@ sealed class Ownership(
         return type.IsNamespaced || uid == owner.Uid || planned.Proves(owner, type, dependent) ? uid : null;
     }
 
-    async Task<string?> PatchAsync(RestoredObject restored, string field, Func<JsonObject, JsonArray?> valueFor)
+    async Task<string?> PatchAsync(EarlierObject restored, string field, Func<JsonObject, JsonArray?> valueFor)
     {
         var path = $"{restored.Path}?fieldManager={Manager}";
         var response = await Retries.UpdateAsync(

@@ -30,7 +30,7 @@ sealed class PendingDeletions(MemberConnection connection, ApiServer server, Can
 
     /// <summary>Returns the reason for a failure, or <c>null</c>.</summary>
     /// <param name="stored">The earlier version as it was stored.</param>
-    public async Task<string?> CancelAsync(RestoredObject old, ByteString stored, string? user)
+    public async Task<string?> CancelAsync(EarlierObject old, ByteString stored, string? user)
     {
         // An update that changes nothing puts the request through authorization and admission.
         var live = await server.SendAsync(

@@ -17,7 +17,7 @@ static class ServiceAddresses
     const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
     /// <summary>Removes the allocated values that the API server has rejected, and describes them.</summary>
-    public static IReadOnlyList<string> RemoveRejected(RestoredObject restored, JsonObject body, ApiResponse response)
+    public static IReadOnlyList<string> RemoveRejected(EarlierObject restored, JsonObject body, ApiResponse response)
     {
         if (restored.Key.Resource.Directory != Directory || response.IsSuccess)
             return [];

@@ -61,7 +61,7 @@ public static class ConsoleCommand
         using var browser = new BrowserLauncher();
         var listener = new ConsoleListener(
             new(connection),
-            new(api is null ? null : new ObjectRestore(connection, api)),
+            new(api is null ? null : new ObjectUndo(connection, api)),
             info
         );
         await listener.RunAsync(parsed.GetValue(Port), link =>

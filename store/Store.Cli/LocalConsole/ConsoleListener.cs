@@ -18,7 +18,7 @@ namespace Store.Cli.LocalConsole;
 /// Serves the console on the loopback interface. The pages come from this program instead of the member, so a member
 /// cannot run code that has access to the user's kubeconfig.
 /// </summary>
-sealed class ConsoleListener(MemberForwarder member, RestoreRoutes restores, ProxyInfo info)
+sealed class ConsoleListener(MemberForwarder member, ObjectUndoRoutes restores, ProxyInfo info)
 {
     const int MaxRequestBytes = 16 << 20;
 

@@ -80,10 +80,10 @@ public static class SyntaxRoute
             "the browser's time zone is unknown for that date"
         );
 
-    static RestoreSelection Select(ObjectScope scope)
+    static UndoSelection Select(ObjectScope scope)
     {
         if (scope.Group is { } group)
-            return RestoreSelection.Undoing(group, KeySelection.OfPrefix(ByteString.Empty))
+            return UndoSelection.Undoing(group, KeySelection.OfPrefix(ByteString.Empty))
                 ?? throw new FormatException("no command selects exactly these deletions");
         return new(scope.Key.IsEmpty ? KeySelection.OfPrefix(scope.Prefix) : KeySelection.Of(scope.Key))
         {

@@ -80,7 +80,7 @@ public sealed record SuggestedCommands(string Program, string Connection, string
         ]);
     }
 
-    public string Restore(RestoreSelection selection) =>
+    public string Restore(UndoSelection selection) =>
         Join([
             Program,
             "restore",

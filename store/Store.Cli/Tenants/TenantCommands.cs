@@ -30,7 +30,7 @@ public static class TenantCommands
             TenantSuspendCommands.SuspendCommand(),
             TenantSuspendCommands.ResumeCommand(),
             TenantDeleteCommand.Create(),
-            TenantRestoreCommand.Create(),
+            TenantRewindCommand.Create(),
             TenantExportCommand.Create(),
             TenantImportCommand.Create(),
             TenantMoveCommand.Create(),

@@ -18,8 +18,8 @@ namespace Store.History.Tenants;
 /// </summary>
 sealed class TenantChanges(INode node, Tenant tenant)
 {
-    public Task<TenantRestorePlanner> CreatePlannerAsync() =>
-        node.ReadLeasesAsync(leases => new TenantRestorePlanner(
+    public Task<TenantRewindPlanner> CreatePlannerAsync() =>
+        node.ReadLeasesAsync(leases => new TenantRewindPlanner(
             tenant,
             leases.View.UsageOf(tenant.Id),
             leases.OwnedBy(tenant.Id).ToHashSet()
@@ -60,6 +60,6 @@ sealed class TenantChanges(INode node, Tenant tenant)
         using var view = node.View.Pin();
         return revision > 0 && revision < view.View.HistoryFloors.HighestIn(tenant.Keys)
             ? throw StatusMapping.ToException(StoreError.Compacted)
-            : TenantRestorePlanner.ChangedSince(view, keys, revision);
+            : TenantRewindPlanner.ChangedSince(view, keys, revision);
     }
 }

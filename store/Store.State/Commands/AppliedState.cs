@@ -57,7 +57,7 @@ sealed class AppliedState
         var standby = new ClusterReplicator(Store, Keys, Auth, Usage, Leases, leases, Compactions, skipper);
         var receiver = new TenantReplicator(Store, Keys, Leases, leases, definitions, Quota, skipper);
         var slicedRevision = new SlicedRevision(Store, Links, standby);
-        var restores = new RestoreRunner(Store, Auth, Quota, TenantQuota, Operations);
+        var restores = new KeyUndoRunner(Store, Auth, Quota, TenantQuota, Operations);
         Slices = new SliceRunner(batch, Store, Leases, Keys, restores, slicedRevision.Continue, responseLimit);
 
         ReplicatedLeases = leases;

@@ -18,7 +18,7 @@ public sealed record ChainLink(Func<string, IEnumerable<BackendPair>> Read, Revi
 /// Keys are restored exactly at every revision. Leases, users and roles have no revisions. They are small and are
 /// stored in full in each backup, so they reflect the time at which that backup was taken. A key at an earlier revision
 /// can therefore reference a lease that the backup no longer contains (see <see cref="RestoreOptions.FormerLeases"/>).
-/// Tenants are also stored in full, and <see cref="TenantRestore"/> rewinds them to the revision.
+/// Tenants are also stored in full, and <see cref="RestoredTenants"/> rewinds them to the revision.
 /// <code>
 ///   full          to 100   rows 1..100     leases at 100
 ///   incremental   to 130   rows 101..130   leases at 130

@@ -40,7 +40,7 @@ public static class BackendRows
                 _ = Fields(id, tombstone, value.Span);
         foreach (var pair in read(BackendKeys.Lease))
             _ = Lease(pair);
-        _ = new TenantRestore(read, RestoreOptions.Default, compacted);
+        _ = new RestoredTenants(read, RestoreOptions.Default, compacted);
     }
 
     /// <summary>Returns the compacted revision, or -1 if there is none.</summary>

@@ -90,7 +90,7 @@ public sealed class StateRestore
     const long BatchBytes = 4 << 20;
 
     readonly IKeyValueEngine engine;
-    readonly TenantRestore tenants;
+    readonly RestoredTenants tenants;
     readonly AppliedBatch batch = new();
     readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
     ReplicationRecord lineage = new();
@@ -99,7 +99,7 @@ public sealed class StateRestore
     long rows;
     SpaceUsage space;
 
-    StateRestore(IKeyValueEngine engine, TenantRestore tenants) => (this.engine, this.tenants) = (engine, tenants);
+    StateRestore(IKeyValueEngine engine, RestoredTenants tenants) => (this.engine, this.tenants) = (engine, tenants);
 
     /// <summary>Restores a backend into an engine.</summary>
     /// <param name="read">
@@ -113,7 +113,7 @@ public sealed class StateRestore
     )
     {
         var (compacted, incarnations, featureLevel) = BackendRows.Meta(read(BackendKeys.Meta));
-        var tenants = new TenantRestore(read, options, compacted);
+        var tenants = new RestoredTenants(read, options, compacted);
         var restore = new StateRestore(engine, tenants)
         {
             compacted = compacted,

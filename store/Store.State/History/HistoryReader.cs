@@ -204,7 +204,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// Returns the changes that a restore would make. The totals in <paramref name="plan"/> are complete only after the
     /// result has been enumerated.
     /// </summary>
-    public IEnumerable<Change> Changes(RestorePlan plan)
+    public IEnumerable<Change> Changes(KeyUndoPlan plan)
     {
         while (plan.Next(PageKeys) is { } page)
             foreach (var (key, kind) in page)
@@ -225,7 +225,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <summary>
     /// Returns the latest writes of the keys that a restore leaves unchanged. The plan must have been enumerated first.
     /// </summary>
-    public IEnumerable<Change> Kept(RestorePlan plan) =>
+    public IEnumerable<Change> Kept(KeyUndoPlan plan) =>
         plan.Kept.Select(kept => LastWrite(kept.Kind, UnsafeByteOperations.UnsafeWrap(kept.Key.Entry.Key)));
 
     /// <summary>Describes the latest write or deletion of a key, without its value.</summary>
@@ -274,7 +274,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     public long TimeOf(long revision) => times.TimeOf(new(revision));
 
     /// <summary>Creates the plan for a restore to an uncompacted revision.</summary>
-    public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
+    public KeyUndoPlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
 
     ResolveError Find(PointInTime? point, out Revision revision)
     {

@@ -25,7 +25,7 @@ sealed class SliceRunner(
     MvccStore store,
     LeaseTable leases,
     KeyValueWriter writer,
-    RestoreRunner restores,
+    KeyUndoRunner restores,
     Func<SlicedCommand, StoreError> continueReplicated,
     ResponseMemoryLimit responseLimit
 )
@@ -115,7 +115,7 @@ sealed class SliceRunner(
         sliced.Totals = new();
         sliced.Remaining.Add(new SlicedRange { Key = command.Restore.Key, RangeEnd = command.Restore.RangeEnd });
         var error = restores.Start(sliced);
-        response = error == StoreError.None ? RestoreRunner.ResponseOf(sliced, store.Reader.Current) : null;
+        response = error == StoreError.None ? KeyUndoRunner.ResponseOf(sliced, store.Reader.Current) : null;
         if (error == StoreError.None && sliced.Remaining.Count > 0)
             Start(sliced, null);
         return error;
@@ -193,7 +193,7 @@ sealed class SliceRunner(
         pending?.Deletions?.CompleteResponses();
         var response = sliced.Command.Restore is null
             ? pending?.Response
-            : RestoreRunner.ResponseOf(sliced, sliced.Revision > 0 ? sliced.Revision : store.Revision);
+            : KeyUndoRunner.ResponseOf(sliced, sliced.Revision > 0 ? sliced.Revision : store.Revision);
         running = null;
         pending = null;
         Locks = null;

@@ -238,7 +238,7 @@ static class ClientApi
 
     static void StartTenantJobs(
         INode node,
-        TenantRestoreJob restore,
+        TenantRewindJob restore,
         BatchPacer pacer,
         ILogger logger,
         CancellationToken stopping

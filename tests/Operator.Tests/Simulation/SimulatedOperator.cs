@@ -140,7 +140,7 @@ sealed class SimulatedOperator : IDisposable
             caches,
             agents,
             fullBackups,
-            new TenantRestorer(tenantObserver, hosts, caches, guard, time),
+            new TenantRewinder(tenantObserver, hosts, caches, guard, time),
             key => Schedule(due, key, time.GetUtcNow()),
             events,
             time

@@ -152,7 +152,7 @@ public sealed class MovePlannerTests
             },
         };
         var view = View(phase, Active, Receiving, Following);
-        Assert.Equal(expected, TenantRestoreRun.Decide(restore, new(view, null), World.Now).Status.Phase);
+        Assert.Equal(expected, TenantRewindRun.Decide(restore, new(view, null), World.Now).Status.Phase);
         Assert.Equal(phase == Copying, MovePlanner.Decide(view with { HasRestore = true }).Step is null);
     }
 

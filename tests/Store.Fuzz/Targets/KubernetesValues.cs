@@ -83,7 +83,7 @@ sealed class KubernetesValues : Parser
         var resource = KubernetesObject.Read(value)!;
         _ = OmittedObjects.IsRuntimeState(key, value);
         _ = OmittedObjects.ReasonToSkip(key, resource);
-        _ = RestoredObject.Mismatch(key, resource);
+        _ = EarlierObject.Mismatch(key, resource);
         _ = ObjectText.Effects(key, resource).ToList();
         _ = Ownership.Managers(resource, resource, new Dictionary<string, string> { ["a"] = "b" });
         _ = KubernetesObject.ToUtf8(ServerManagedFields.ForUpdate(key, resource, resource));

@@ -117,11 +117,11 @@ public sealed class SuggestedCommandTests
         );
     }
 
-    static (ByteString Key, bool IsPrefix, RestoreSelection Selection, string[] Target) RandomCase(Random random)
+    static (ByteString Key, bool IsPrefix, UndoSelection Selection, string[] Target) RandomCase(Random random)
     {
         var isPrefix = random.Next(2) == 0;
         var key = isPrefix && random.Next(10) == 0 ? ByteString.Empty : RandomKey(random);
-        var selection = new RestoreSelection(isPrefix ? KeySelection.OfPrefix(key) : KeySelection.Of(key))
+        var selection = new UndoSelection(isPrefix ? KeySelection.OfPrefix(key) : KeySelection.Of(key))
         {
             Namespace = random.Next(2) == 0 ? RandomText(random) : "",
             Resources = [.. Enumerable.Range(0, random.Next(3)).Select(_ => RandomText(random))],

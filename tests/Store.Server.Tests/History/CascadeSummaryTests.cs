@@ -79,13 +79,13 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
         await client.RemoveAsync("/a/", isPrefix: true);
 
         var group = Assert.Single(await GroupsAsync(client, deletionsOnly: true), each => each.Namespace == "");
-        var selection = RestoreSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix));
+        var selection = UndoSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix));
 
         Assert.Equal(["clusterroles.rbac.authorization.k8s.io"], selection?.Resources);
         Assert.Equal(group.LastRevision, selection?.Until);
         // A member of version 0.1.0 does not report the types.
         group.CauseResources.Clear();
-        Assert.Null(RestoreSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix)));
+        Assert.Null(UndoSelection.Undoing(group, KeySelection.OfPrefix(group.Prefix)));
     }
 
     [Fact]

@@ -29,7 +29,7 @@ sealed class ClusterModel
     readonly ModelUsage usage;
     readonly ModelAdmission admission;
     readonly ModelTenantCommands tenantCommands;
-    readonly ModelRestore restores;
+    readonly ModelKeyUndo restores;
     readonly ModelReplication replication;
 
     public ClusterModel()
@@ -42,7 +42,7 @@ sealed class ClusterModel
         usage = new ModelUsage(store);
         admission = new ModelAdmission(store, tenants, usage);
         tenantCommands = new ModelTenantCommands(store, tenants, usage);
-        restores = new ModelRestore(store, tenants);
+        restores = new ModelKeyUndo(store, tenants);
         replication = new ModelReplication(store, tenants, usage);
     }
 

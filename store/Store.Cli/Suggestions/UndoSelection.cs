@@ -6,7 +6,7 @@ using Store.State.Keyspaces;
 namespace Store.Cli.Suggestions;
 
 /// <summary>What a suggested <c>store restore</c> selects. Each property is one of the command's flags.</summary>
-public sealed record RestoreSelection(KeySelection Keys)
+public sealed record UndoSelection(KeySelection Keys)
 {
     /// <summary>The most objects of one namespace that a command names. More are selected by their period.</summary>
     const int MaxNamedObjects = 8;
@@ -30,7 +30,7 @@ public sealed record RestoreSelection(KeySelection Keys)
     /// arguments can do that, as for a forged namespace.
     /// </summary>
     /// <param name="searched">The keys whose changes were grouped.</param>
-    public static RestoreSelection? Undoing(ChangeGroup group, KeySelection searched)
+    public static UndoSelection? Undoing(ChangeGroup group, KeySelection searched)
     {
         if (group.Namespace.Contains('\0'))
             return null;
@@ -38,7 +38,7 @@ public sealed record RestoreSelection(KeySelection Keys)
         return selection is null ? null : selection with { At = group.RestoreRevision, OnlyDeleted = true };
     }
 
-    static RestoreSelection KeysOf(ChangeGroup group, KeySelection searched)
+    static UndoSelection KeysOf(ChangeGroup group, KeySelection searched)
     {
         if (group is { Counts.Deleted: 1, Members: [var only] })
             return new(KeySelection.Of(only.Key));
@@ -59,9 +59,9 @@ public sealed record RestoreSelection(KeySelection Keys)
         Keyspace.WithoutPrefix([.. directory, 0]).ToArray() is [0] or [(byte)'/', 0];
 
     /// <summary>Names the causes of the deletions. The restore finds their dependents.</summary>
-    static RestoreSelection? ObjectsOf(ChangeGroup group)
+    static UndoSelection? ObjectsOf(ChangeGroup group)
     {
-        var all = new RestoreSelection(KeySelection.OfPrefix(group.Prefix)) { Namespace = group.Namespace };
+        var all = new UndoSelection(KeySelection.OfPrefix(group.Prefix)) { Namespace = group.Namespace };
         if (group.Type == ChangeGroup.Types.Type.NamespaceDeletion)
             return all;
         if (group.Causes.Count > 0 && group.Causes.All(HasExactName))

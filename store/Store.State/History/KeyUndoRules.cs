@@ -5,7 +5,7 @@ using Store.State.Mvcc;
 namespace Store.State.History;
 
 /// <summary>Defines how a restore treats each key, whether the values come from the store or from a backup.</summary>
-public static class RestoreRules
+public static class KeyUndoRules
 {
     /// <summary>Validates the revisions of a restore. Can return <c>Compacted</c> or <c>FutureRevision</c>.</summary>
     internal static StoreError Check(Revision newest, Revision compacted, Restore restore) =>

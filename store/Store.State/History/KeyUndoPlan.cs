@@ -6,7 +6,7 @@ namespace Store.State.History;
 
 /// <summary>The change that a restore makes to one key.</summary>
 /// <param name="Kind">The kind of change. It is <c>Created</c> for a deleted key that is restored.</param>
-readonly record struct RestoredKey(ChangedKey Key, ChangeKind Kind);
+readonly record struct UndoneKey(ChangedKey Key, ChangeKind Kind);
 
 /// <summary>
 /// Determines which keys a restore writes. The plan is computed twice from the same command: once for the preview and
@@ -17,16 +17,16 @@ readonly record struct RestoredKey(ChangedKey Key, ChangeKind Kind);
 /// <see cref="IsOutdated"/>). Second, it never writes a key that is or was attached to a lease, because that would
 /// permanently restore a stale lock or leader election key.
 /// </remarks>
-public sealed class RestorePlan
+public sealed class KeyUndoPlan
 {
     const int PageKeys = 1_000;
 
     readonly RangeReader reader;
     readonly Restore restore;
     readonly ChangedKeyScanner keys;
-    readonly BoundedKeyList<RestoredKey> kept = new();
+    readonly BoundedKeyList<UndoneKey> kept = new();
 
-    internal RestorePlan(RangeReader reader, Restore restore)
+    internal KeyUndoPlan(RangeReader reader, Restore restore)
     {
         this.reader = reader;
         this.restore = restore;
@@ -45,7 +45,7 @@ public sealed class RestorePlan
     /// The keys that the restore leaves unchanged. Each entry also records how the key has changed since the target
     /// revision.
     /// </summary>
-    internal IReadOnlyList<RestoredKey> Kept => kept.First;
+    internal IReadOnlyList<UndoneKey> Kept => kept.First;
 
     /// <summary>The number of quota bytes that the restore needs.</summary>
     public long Cost { get; private set; }
@@ -69,12 +69,12 @@ public sealed class RestorePlan
     public bool Advance() => Next(PageKeys) is not null;
 
     /// <summary>Returns the next page of keys to write, or <c>null</c> after the last page.</summary>
-    internal List<RestoredKey>? Next(int maxKeys)
+    internal List<UndoneKey>? Next(int maxKeys)
     {
         var page = keys.Next(maxKeys);
         if (page.Count == 0)
             return null;
-        var restored = new List<RestoredKey>(page.Count);
+        var restored = new List<UndoneKey>(page.Count);
         foreach (var key in page)
         {
             var oldRow = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
@@ -115,7 +115,7 @@ public sealed class RestorePlan
         }
         var isLeased =
             (key.Exists && key.Entry.Change.Lease != 0) || (key.Existed && Row.Fields(oldRow.Span).Lease != 0);
-        var kind = RestoreRules.Classify(restore, Totals, kubernetes, key.Existed, key.Exists, isLeased);
+        var kind = KeyUndoRules.Classify(restore, Totals, kubernetes, key.Existed, key.Exists, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
         var currentRow = reader.LoadPinned(key.Entry.Found(key.After));
@@ -129,7 +129,7 @@ public sealed class RestorePlan
         : restore.RevertedRevision != 0 ? ChangeKind.Changed
         : ChangeKind.Created;
 
-    RestoredKey Include(ChangedKey key, ReadOnlyMemory<byte> oldRow, ChangeKind kind)
+    UndoneKey Include(ChangedKey key, ReadOnlyMemory<byte> oldRow, ChangeKind kind)
     {
         IsOutdated |= restore.PlannedRevision != 0 && key.After.Main.Value > restore.PlannedRevision;
         Bytes += ResponseCost.ForRow(oldRow.Length);
@@ -138,7 +138,7 @@ public sealed class RestorePlan
             var fields = Row.Fields(oldRow.Span);
             Cost += SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length);
         }
-        RestoreRules.Count(Totals, kind);
+        KeyUndoRules.Count(Totals, kind);
         return new(key, kind);
     }
 }

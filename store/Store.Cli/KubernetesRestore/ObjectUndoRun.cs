@@ -13,10 +13,10 @@ namespace Store.Cli.KubernetesRestore;
 /// <summary>
 /// Applies a plan once. A failure stops a namespace only if it affects the Namespace or one of its restrictions.
 /// </summary>
-sealed class RestoreRun(
+sealed class ObjectUndoRun(
     MemberConnection connection,
     ApiServer server,
-    ObjectRestorePlan plan,
+    ObjectUndoPlan plan,
     CancellationToken cancellation
 )
 {
@@ -31,7 +31,7 @@ sealed class RestoreRun(
     readonly bool hasAdoptions = plan.Objects.Any(planned => planned.Action == ObjectAction.Adopt);
 
     /// <summary>The written objects whose owners may come later in the plan.</summary>
-    readonly List<(PlannedObject Planned, RestoredObject Restored, List<string> Notes)> owned = [];
+    readonly List<(PlannedObject Planned, EarlierObject Restored, List<string> Notes)> owned = [];
 
     /// <summary>The object that stopped each namespace.</summary>
     readonly Dictionary<string, KubernetesKey> stopped = new(StringComparer.Ordinal);
@@ -73,7 +73,7 @@ sealed class RestoreRun(
     {
         if (
             stopped.TryGetValue((planned.Claim ?? planned.Key).Namespace ?? "", out var cause)
-            && (cause.Namespace is null || !RestoreOrder.IsRestriction(planned.Key))
+            && (cause.Namespace is null || !ObjectUndoOrder.IsRestriction(planned.Key))
         )
             return $"not attempted, because {ObjectText.Title(cause)} was not restored";
         if (planned.Action == ObjectAction.Rebind)
@@ -110,7 +110,7 @@ sealed class RestoreRun(
         }
         // The quota is still marked as unfinished here, so a later run waits for it too.
         if (
-            planned.Key.Resource.Directory == RestoreOrder.Quotas
+            planned.Key.Resource.Directory == ObjectUndoOrder.Quotas
             && await writer.AwaitQuotaAsync(restored) is { } error
         )
             return error;
@@ -121,7 +121,7 @@ sealed class RestoreRun(
     }
 
     /// <summary>Makes the decisions that the plan could not make, because it could not decrypt an object.</summary>
-    async Task<string?> ReasonToSkipAsync(PlannedObject planned, RestoredObject restored) =>
+    async Task<string?> ReasonToSkipAsync(PlannedObject planned, EarlierObject restored) =>
         planned.Action == ObjectAction.Check
         && !Ownership
             .ReferencesOf(restored)
@@ -135,30 +135,30 @@ sealed class RestoreRun(
     /// Returns whether the garbage collector was handling an encrypted owner's dependents, and an earlier point in time
     /// would avoid that. The summary cannot see the start of such a deletion, so it suggests a later one.
     /// </summary>
-    async Task<bool> WasLosingDependentsAsync(PlannedObject planned, RestoredObject restored) =>
+    async Task<bool> WasLosingDependentsAsync(PlannedObject planned, EarlierObject restored) =>
         planned.IsEncryptedCreation
         && restored.Resource.IsTerminating()
         && restored.Resource.Items("metadata", "finalizers").Any(name => $"{name}" is "orphan" or "foregroundDeletion")
         && await history.UpdatesAsync(planned.Key, plan.To.Revision).AnyAsync(cancellation);
 
-    async Task<RestoredObject> LoadAsync(PlannedObject planned)
+    async Task<EarlierObject> LoadAsync(PlannedObject planned)
     {
         if (planned.Type is { } type)
-            return RestoredObject.Read(planned.Key, type, planned.Restored!)!;
+            return EarlierObject.Read(planned.Key, type, planned.Restored!)!;
         var restored = await encrypted.DecryptAsync(planned.Key, planned.Restored!);
         owners.Add(planned.Key, restored.Resource.Text("metadata", "uid"));
         return restored;
     }
 
     /// <summary>The console applies a plan without correcting it, and Helm cannot use a marked record.</summary>
-    async Task<RestoredObject> BeforeUninstallAsync(RestoredObject restored)
+    async Task<EarlierObject> BeforeUninstallAsync(EarlierObject restored)
     {
         var key = restored.Key;
         if (!HelmRecord.IsUninstalling(key, restored.Resource))
             return restored;
         var marks = new DeletionMarks(history, encrypted, mayWrite: true);
         var (version, _) = await marks.BeforeAsync(key, restored.Resource, plan.To.Revision);
-        return version is null || RestoredObject.Mismatch(key, version) is not null
+        return version is null || EarlierObject.Mismatch(key, version) is not null
             ? throw new ConfigurationException("Helm was uninstalling the release, and no earlier version is readable")
             : new(key, restored.Type, version);
     }
@@ -191,7 +191,7 @@ sealed class RestoreRun(
     {
         var key = planned.Key;
         missing.Add(key, uid: null);
-        if (RestoreOrder.IsRestriction(key))
+        if (ObjectUndoOrder.IsRestriction(key))
             stopped.TryAdd(key.Namespace!, key);
         else if (key.Resource.Directory == "namespaces" && planned.Action == ObjectAction.Create)
             stopped[key.Name] = key;

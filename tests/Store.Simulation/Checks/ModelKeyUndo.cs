@@ -6,7 +6,7 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>Applies root's restores of keys outside all tenants to the model.</summary>
-sealed class ModelRestore(ModelStore store, ModelTenants tenants)
+sealed class ModelKeyUndo(ModelStore store, ModelTenants tenants)
 {
     public StoreError Apply(Restore restore, RestoreTotals totals)
     {

@@ -8,7 +8,7 @@ namespace Store.Agent.Tests;
 
 /// <summary>Tests the point-in-time restore of one tenant, from history and from backups.</summary>
 [Tier2]
-public sealed class TenantRestoreTests(TenantClusterFixture fixture)
+public sealed class TenantRewindTests(TenantClusterFixture fixture)
     : TenantTestBase(fixture),
         IClassFixture<TenantClusterFixture>
 {

@@ -8,7 +8,7 @@ using Store.Telemetry.Logging;
 namespace Store.Cli.Tenants;
 
 /// <summary>Implements <c>store tenant restore</c>.</summary>
-static class TenantRestoreCommand
+static class TenantRewindCommand
 {
     const string Description = """
         Restore a tenant to a point in time, while the other tenants keep running.

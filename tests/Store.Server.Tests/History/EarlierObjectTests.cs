@@ -15,7 +15,7 @@ namespace Store.Server.Tests;
 /// Tests the decisions of a Kubernetes restore that need no API server. The JSON in these tests uses single quotes.
 /// </summary>
 [Tier2]
-public sealed class RestoredObjectTests
+public sealed class EarlierObjectTests
 {
     const string ApiService = "apiregistration.k8s.io/apiservices/v1.example.com";
     const string Terminating = "'deletionTimestamp':'2027-01-01T00:00:00Z'";
@@ -133,7 +133,7 @@ public sealed class RestoredObjectTests
             metadata,
             "'spec':{'clusterIP':'10.96.0.10','ports':[{'port':80,'nodePort':30080},{'port':81,'nodePort':30081}]}"
         );
-        var restored = new RestoredObject(
+        var restored = new EarlierObject(
             Key("services/specs/shop/a"),
             new("v1", "services", "Service", true),
             service
@@ -168,8 +168,8 @@ public sealed class RestoredObjectTests
     public void An_object_whose_meaning_would_change_is_not_converted()
     {
         var type = new ApiType("policy/v1", "poddisruptionbudgets", "PodDisruptionBudget", IsNamespaced: true);
-        RestoredObject? Convert(params (int, object)[] spec) =>
-            RestoredObject.Read(
+        EarlierObject? Convert(params (int, object)[] spec) =>
+            EarlierObject.Read(
                 Key("poddisruptionbudgets/shop/a"),
                 type,
                 Object("policy/v1beta1", type.Kind, (2, Message(spec)))
@@ -193,7 +193,7 @@ public sealed class RestoredObjectTests
         foreach (var (kind, spec) in objects)
         {
             var stored = Object("v1", kind, (1, Metadata("a")), (2, spec));
-            var restored = RestoredObject.Read(Key("pods/default/a"), new("v1", "pods", kind, true), stored)!;
+            var restored = EarlierObject.Read(Key("pods/default/a"), new("v1", "pods", kind, true), stored)!;
             var request = restored.Request(HttpMethod.Post, restored.Resource, user: null);
             Assert.Equal(KubernetesEncoder.ContentType, request.ContentType);
             Assert.Equal(stored.ToByteArray(), request.Body);

@@ -11,11 +11,11 @@ namespace Store.Cli.KubernetesRestore;
 /// Restores Kubernetes objects from the store's history through the API server, so that they pass authorization and
 /// admission. Each object is sent to the URL of its storage key, so only the objects in the plan can be written.
 /// </summary>
-public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
+public sealed class ObjectUndo(MemberConnection connection, ApiServer server)
 {
     /// <summary>Computes a plan. It writes only to roll back what an interrupted decryption left behind.</summary>
     /// <exception cref="ConfigurationException">The request is invalid, or the API server is the wrong one.</exception>
-    public async Task<ObjectRestorePlan> PlanAsync(ObjectRestoreRequest request, CancellationToken cancellation)
+    public async Task<ObjectUndoPlan> PlanAsync(ObjectUndoRequest request, CancellationToken cancellation)
     {
         var plan = await ComputeAsync(request, isCorrection: false, cancellation);
         return await CorrectAsync(plan, mayWrite: false, cancellation) ?? plan;
@@ -26,14 +26,14 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
     /// compacted versions, which writes them briefly.
     /// </summary>
     /// <returns>The plan for the correct point in time, or <c>null</c> if <paramref name="plan"/> is correct.</returns>
-    public Task<ObjectRestorePlan?> CorrectAsync(ObjectRestorePlan plan, CancellationToken cancellation) =>
+    public Task<ObjectUndoPlan?> CorrectAsync(ObjectUndoPlan plan, CancellationToken cancellation) =>
         CorrectAsync(plan, mayWrite: true, cancellation);
 
     /// <summary>
     /// Moves the plan for one object back to before its last edit, if only Kubernetes has written the object since the
     /// plan's revision. A controller updates the status right after most edits.
     /// </summary>
-    public async Task<ObjectRestorePlan> BeforeLastEditAsync(ObjectRestorePlan plan, CancellationToken cancellation)
+    public async Task<ObjectUndoPlan> BeforeLastEditAsync(ObjectUndoPlan plan, CancellationToken cancellation)
     {
         if (plan.Objects is not [{ Action: ObjectAction.Exists, Key: var key }])
             return plan;
@@ -55,12 +55,12 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
     /// Applies a plan, and yields one result for each object with <see cref="PlannedObject.IsWrite"/>. After a failure
     /// or cancellation, a new plan for the same request and revision contains the remaining work.
     /// </summary>
-    public IAsyncEnumerable<ObjectResult> ApplyAsync(ObjectRestorePlan plan, CancellationToken cancellation) =>
-        new RestoreRun(connection, server, plan, cancellation).ApplyAsync();
+    public IAsyncEnumerable<ObjectResult> ApplyAsync(ObjectUndoPlan plan, CancellationToken cancellation) =>
+        new ObjectUndoRun(connection, server, plan, cancellation).ApplyAsync();
 
     /// <param name="isCorrection">Whether selected objects may be missing, such as the hooks of an uninstall.</param>
-    async Task<ObjectRestorePlan> ComputeAsync(
-        ObjectRestoreRequest request,
+    async Task<ObjectUndoPlan> ComputeAsync(
+        ObjectUndoRequest request,
         bool isCorrection,
         CancellationToken cancellation
     )
@@ -115,7 +115,7 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         };
     }
 
-    async Task<ObjectRestorePlan?> CorrectAsync(ObjectRestorePlan plan, bool mayWrite, CancellationToken cancellation)
+    async Task<ObjectUndoPlan?> CorrectAsync(ObjectUndoPlan plan, bool mayWrite, CancellationToken cancellation)
     {
         var marks = new DeletionMarks(new(connection, cancellation), new(connection, server, cancellation), mayWrite);
         var revision = await marks.BeforeAllAsync(plan);
@@ -149,7 +149,7 @@ public sealed class ObjectRestore(MemberConnection connection, ApiServer server)
         return $"{string.Join(", ", titles)}{(keys.Count > listed ? $" and {keys.Count - listed} more" : "")}";
     }
 
-    IEnumerable<string> Warnings(ObjectRestoreRequest request, SelectedObjects selected, List<PlannedObject> objects)
+    IEnumerable<string> Warnings(ObjectUndoRequest request, SelectedObjects selected, List<PlannedObject> objects)
     {
         var writes = objects.Where(planned => planned.IsWrite).ToList();
         if (writes.Where(planned => planned.DropsVolume).Select(planned => planned.Key).ToList() is [_, ..] claims)

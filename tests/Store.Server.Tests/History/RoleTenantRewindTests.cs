@@ -7,7 +7,7 @@ using static Store.Server.Tests.StoredObjects;
 namespace Store.Server.Tests;
 
 [Tier2]
-public sealed class RoleTenantRestoreTests(ConsoleMember member) : IClassFixture<ConsoleMember>
+public sealed class RoleTenantRewindTests(ConsoleMember member) : IClassFixture<ConsoleMember>
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -24,7 +24,7 @@ namespace Store.History.Tenants;
 /// The leader restores from history. A backup is read by the member that accepted the request, because the leader may
 /// have no agent. Any other member that has an agent takes over if the restore makes no progress.
 /// </remarks>
-public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions options, TimeProvider time)
+public sealed class TenantRewindJob(INode node, AgentPool agents, ApiOptions options, TimeProvider time)
 {
     const int MaxFailureLength = 1_000;
 

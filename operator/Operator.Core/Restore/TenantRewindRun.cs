@@ -6,27 +6,27 @@ namespace Operator.Core.Restore;
 /// <summary>The observed state from which a tenant's StoreRestore is reconciled.</summary>
 /// <param name="View">The referenced StoreTenant, or <c>null</c> if it does not exist.</param>
 /// <param name="OtherRestore">The name of another StoreRestore of this tenant that is in progress, if any.</param>
-public sealed record TenantRestoreContext(TenantView? View, string? OtherRestore);
+public sealed record TenantRewindContext(TenantView? View, string? OtherRestore);
 
 /// <summary>A request that the controller must send to the store, with the point in time from the spec.</summary>
-public enum TenantRestoreCall
+public enum TenantRewindCall
 {
     DryRun,
     Start,
 }
 
-/// <summary>The store's response to a <see cref="TenantRestoreCall"/>.</summary>
-public closed record TenantRestoreResponse
+/// <summary>The store's response to a <see cref="TenantRewindCall"/>.</summary>
+public closed record TenantRewindResponse
 {
-    public sealed record Planned(long Revision, long Keys) : TenantRestoreResponse;
+    public sealed record Planned(long Revision, long Keys) : TenantRewindResponse;
 
-    public sealed record Started(TenantOperationRecord Operation) : TenantRestoreResponse;
+    public sealed record Started(TenantOperationRecord Operation) : TenantRewindResponse;
 
     /// <summary>The store changed nothing, and would reject the same request again.</summary>
-    public sealed record Rejected(string Message) : TenantRestoreResponse;
+    public sealed record Rejected(string Message) : TenantRewindResponse;
 
     /// <summary>The request may or may not have taken effect, and can be repeated.</summary>
-    public sealed record Unknown(string Message) : TenantRestoreResponse;
+    public sealed record Unknown(string Message) : TenantRewindResponse;
 }
 
 /// <summary>Decides the next step for a StoreRestore of one tenant. The store performs the restore itself.</summary>
@@ -36,31 +36,31 @@ public closed record TenantRestoreResponse
 /// operation also changes the confirmation value, so no request is sent after another operation has replaced the token.
 /// </remarks>
 /// <param name="Request">The request to send now, or <c>null</c>. Pass its response to <see cref="Complete"/>.</param>
-public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCall? Request = null)
+public sealed record TenantRewindRun(StoreRestoreStatus Status, TenantRewindCall? Request = null)
 {
-    public static TenantRestoreRun Decide(StoreRestore restore, TenantRestoreContext context, DateTime now)
+    public static TenantRewindRun Decide(StoreRestore restore, TenantRewindContext context, DateTime now)
     {
         var status = restore.Status ?? new StoreRestoreStatus();
         if (status.IsFinished)
-            return new TenantRestoreRun(status);
+            return new TenantRewindRun(status);
         if (RestoreRun.StaleConfirmation(restore, status, cluster: null) is { } stale)
-            return new TenantRestoreRun(RestoreRun.Fail(status, stale, now));
+            return new TenantRewindRun(RestoreRun.Fail(status, stale, now));
         return status.IsInProgress ? Execute(restore, status, context.View, now) : Plan(restore, status, context, now);
     }
 
     /// <summary>Returns the status that results from the store's response to <see cref="Request"/>.</summary>
-    public StoreRestoreStatus Complete(StoreRestore restore, TenantRestoreResponse response, DateTime now) =>
+    public StoreRestoreStatus Complete(StoreRestore restore, TenantRewindResponse response, DateTime now) =>
         response switch
         {
-            TenantRestoreResponse.Planned plan => Prompt(
+            TenantRewindResponse.Planned plan => Prompt(
                 restore,
                 Status with
                 {
                     Tenant = new() { Revision = plan.Revision, PlannedKeys = plan.Keys },
                 }
             ),
-            TenantRestoreResponse.Started started => Track(restore, Status, started.Operation, now),
-            TenantRestoreResponse.Rejected rejected => RestoreRun.Fail(
+            TenantRewindResponse.Started started => Track(restore, Status, started.Operation, now),
+            TenantRewindResponse.Rejected rejected => RestoreRun.Fail(
                 Status with
                 {
                     Confirmation = null,
@@ -68,7 +68,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
                 $"the store rejected the restore before it started: {rejected.Message}",
                 now
             ),
-            TenantRestoreResponse.Unknown unknown when Request == TenantRestoreCall.Start => Status with
+            TenantRewindResponse.Unknown unknown when Request == TenantRewindCall.Start => Status with
             {
                 Message = $"waiting for the store to start the restore: {unknown.Message}",
             },
@@ -80,10 +80,10 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     static string ConfirmationFor(StoreRestore restore, TenantRecord tenant) =>
         $"{restore.Spec.TenantRef!.Name}@incarnation={tenant.Id}.{tenant.Operation?.Id ?? 0}";
 
-    static TenantRestoreRun Plan(
+    static TenantRewindRun Plan(
         StoreRestore restore,
         StoreRestoreStatus status,
-        TenantRestoreContext context,
+        TenantRewindContext context,
         DateTime now
     )
     {
@@ -91,14 +91,14 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             ?? CheckIdle(restore, context)
             ?? RestorePlan.CheckNotInFuture(restore.Spec, now);
         if (blocker is not null)
-            return new TenantRestoreRun(
+            return new TenantRewindRun(
                 new StoreRestoreStatus { Phase = StoreRestoreStatus.Pending, Message = blocker }
             );
         var confirmation = ConfirmationFor(restore, context.View!.Stored!);
         var isPlanned = status.Confirmation == confirmation;
         var planned = isPlanned ? status : new StoreRestoreStatus { Confirmation = confirmation, PlannedAt = now };
         if (restore.Spec.Confirm == confirmation)
-            return new TenantRestoreRun(
+            return new TenantRewindRun(
                 planned with
                 {
                     Phase = StoreRestoreStatus.Restoring,
@@ -107,23 +107,23 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
                 }
             );
         // A dry run reads all of the tenant's keys, so it is not repeated while the restore awaits confirmation.
-        return new TenantRestoreRun(Prompt(restore, planned), isPlanned ? null : TenantRestoreCall.DryRun);
+        return new TenantRewindRun(Prompt(restore, planned), isPlanned ? null : TenantRewindCall.DryRun);
     }
 
-    static TenantRestoreRun Execute(StoreRestore restore, StoreRestoreStatus status, TenantView? view, DateTime now)
+    static TenantRewindRun Execute(StoreRestore restore, StoreRestoreStatus status, TenantView? view, DateTime now)
     {
         if (CheckTenant(restore, view) is { } problem)
             return view is { Failure: not null, IsAllowed: not false }
-                ? new TenantRestoreRun(status with { Message = problem })
+                ? new TenantRewindRun(status with { Message = problem })
                 : Abandon(problem);
         var tenant = view!.Stored!;
         if (tenant.Operation is { } operation && operation.Token == restore.Metadata.Uid)
-            return new TenantRestoreRun(Track(restore, status, operation, now));
+            return new TenantRewindRun(Track(restore, status, operation, now));
         return status.Tenant?.PreviousRevision is null && restore.Spec.Confirm == ConfirmationFor(restore, tenant)
-            ? new TenantRestoreRun(status, TenantRestoreCall.Start)
+            ? new TenantRewindRun(status, TenantRewindCall.Start)
             : Abandon($"another restore, import, move or deletion has changed {Subject(restore)}");
 
-        TenantRestoreRun Abandon(string cause) =>
+        TenantRewindRun Abandon(string cause) =>
             new(
                 RestoreRun.Fail(
                     status,
@@ -145,7 +145,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             _ => $"{Subject(restore)} has no tenant in the store; see its Ready condition",
         };
 
-    static string? CheckIdle(StoreRestore restore, TenantRestoreContext context)
+    static string? CheckIdle(StoreRestore restore, TenantRewindContext context)
     {
         if (context.OtherRestore is { } other)
             return $"waiting for StoreRestore {other} of {Subject(restore)} to finish";

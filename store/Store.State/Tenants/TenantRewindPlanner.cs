@@ -16,7 +16,7 @@ namespace Store.State.Tenants;
 /// includes pods and keys with leases, because the tenant's clients list everything again afterward.
 /// </summary>
 /// <param name="leases">The tenant's current leases.</param>
-public sealed class TenantRestorePlanner(Tenant tenant, KeyspaceUsage usage, IReadOnlySet<LeaseId> leases)
+public sealed class TenantRewindPlanner(Tenant tenant, KeyspaceUsage usage, IReadOnlySet<LeaseId> leases)
 {
     const int PageKeys = 256,
         PageBytes = 1 << 20;

@@ -3,7 +3,7 @@ using Store.State.History;
 namespace Store.Cli.KubernetesRestore;
 
 /// <summary>Orders objects so that each one is created after the objects that it needs or that restrict it.</summary>
-static class RestoreOrder
+static class ObjectUndoOrder
 {
     public const string Quotas = "resourcequotas";
 

@@ -11,14 +11,14 @@ namespace Store.History.Service;
 
 /// <summary>
 /// Plans restores and reverts. For a dry run, the plan is returned to the client. Otherwise, the plan is passed to
-/// <see cref="RestoreWriter"/>.
+/// <see cref="KeyUndoWriter"/>.
 /// </summary>
-public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter writer)
+public sealed class KeyUndoHandler(HistoryContextFactory contexts, KeyUndoWriter writer)
 {
     public async Task RestoreAsync(RestoreRequest request, RpcCall call)
     {
         using var context = await contexts.OpenAsync(call, (request.Key, request.RangeEnd), request.Yaml);
-        var mode = new RestoreMode(request.DryRun, request.CheckOnly, request.Raw);
+        var mode = new KeyUndoMode(request.DryRun, request.CheckOnly, request.Raw);
         var restore = new Restore
         {
             Key = request.Key,
@@ -39,7 +39,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         var current = context.ScanMessagesAsync(
             context.Reader.KeyValuesAt(request.Key, request.RangeEnd, context.Revision)
         );
-        var plan = new BackupRestorePlan(context.Reader, restore);
+        var plan = new BackupKeyUndoPlan(context.Reader, restore);
         await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, mode);
     }
 
@@ -50,7 +50,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         using var context = await contexts.OpenAsync(call, own, request.Yaml);
         if (call.Tenant is not null && request.Revision <= context.Reader.Scope.Created)
             throw context.Resolver.BeforeCreation(new() { Revision = request.Revision });
-        var mode = new RestoreMode(request.DryRun, request.CheckOnly, request.Raw);
+        var mode = new KeyUndoMode(request.DryRun, request.CheckOnly, request.Raw);
         var restore = new Restore
         {
             PlannedRevision = request.PlannedRevision,
@@ -70,7 +70,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         }
         (to, var changes) = await ReadFromBackupsAsync(context, own, request.Revision);
         await writer.AuthorizeKeysAsync(context, changes.Select(change => change.Key), request.DryRun);
-        var plan = new BackupRestorePlan(context.Reader, restore);
+        var plan = new BackupKeyUndoPlan(context.Reader, restore);
         await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, mode);
     }
 
@@ -120,7 +120,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
     }
 
     /// <summary>Restores from the member's history.</summary>
-    Task RunAsync(HistoryContext context, Restore restore, ResolvedRevision to, RestoreMode mode)
+    Task RunAsync(HistoryContext context, Restore restore, ResolvedRevision to, KeyUndoMode mode)
     {
         restore.ToRevision = to.Revision;
         var response = new RestoreResponse { Header = context.Header, To = to };
@@ -143,10 +143,10 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
     /// <summary>Restores from backups.</summary>
     Task RunAsync(
         HistoryContext context,
-        BackupRestorePlan plan,
+        BackupKeyUndoPlan plan,
         IAsyncEnumerable<KeyVersions> keys,
         ResolvedRevision to,
-        RestoreMode mode
+        KeyUndoMode mode
     )
     {
         var response = new RestoreResponse { Header = context.Header, To = to };

@@ -7,7 +7,7 @@ using static Operator.Api.StoreRestoreStatus;
 
 namespace Operator.Tests;
 
-public sealed class TenantRestoreRunTests
+public sealed class TenantRewindRunTests
 {
     const string Uid = "restore-uid",
         Confirmation = "shop@incarnation=7.0";
@@ -30,7 +30,7 @@ public sealed class TenantRestoreRunTests
 
     static readonly ConditionValue Unavailable = ConditionValue.False(TenantReasons.ClusterUnavailable, "no quorum");
 
-    static readonly Dictionary<string, TenantRestoreContext> Blocked = new(StringComparer.Ordinal)
+    static readonly Dictionary<string, TenantRewindContext> Blocked = new(StringComparer.Ordinal)
     {
         ["no StoreTenant"] = new(null, null),
         ["namespace not allowed"] = new(View(Idle) with { IsAllowed = false }, null),
@@ -49,12 +49,12 @@ public sealed class TenantRestoreRunTests
     {
         var restore = Restore(confirm: null);
         var run = Decide(restore, Idle);
-        Assert.Equal(TenantRestoreCall.DryRun, run.Request);
-        var planned = run.Complete(restore, new TenantRestoreResponse.Planned(40, 12), Now);
+        Assert.Equal(TenantRewindCall.DryRun, run.Request);
+        var planned = run.Complete(restore, new TenantRewindResponse.Planned(40, 12), Now);
         Assert.Equal((AwaitingConfirmation, Confirmation), (planned.Phase, planned.Confirmation));
         Assert.Equal(new TenantRestoreStatus { Revision = 40, PlannedKeys = 12 }, planned.Tenant);
 
-        Assert.Equal(new TenantRestoreRun(planned), Decide(restore with { Status = planned }, Idle));
+        Assert.Equal(new TenantRewindRun(planned), Decide(restore with { Status = planned }, Idle));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class TenantRestoreRunTests
     {
         var confirmed = Decide(Restore(), Idle);
         Assert.Equal((Restoring, null), (confirmed.Status.Phase, confirmed.Request));
-        Assert.Equal(TenantRestoreCall.Start, Decide(Started(), Idle).Request);
+        Assert.Equal(TenantRewindCall.Start, Decide(Started(), Idle).Request);
     }
 
     [Theory]
@@ -105,7 +105,7 @@ public sealed class TenantRestoreRunTests
     public void A_restore_that_the_store_has_forgotten_is_not_started_again()
     {
         var restore = Started();
-        var running = Decide(restore, Idle).Complete(restore, new TenantRestoreResponse.Started(Running), Now);
+        var running = Decide(restore, Idle).Complete(restore, new TenantRewindResponse.Started(Running), Now);
         var run = Decide(restore with { Status = running }, Idle);
         Assert.Equal((Failed, null), (run.Status.Phase, run.Request));
     }
@@ -114,7 +114,7 @@ public sealed class TenantRestoreRunTests
     [MemberData(nameof(Blockers))]
     public void A_blocked_restore_is_pending_and_sends_no_request(string blocker)
     {
-        var run = TenantRestoreRun.Decide(Restore(), Blocked[blocker], Now);
+        var run = TenantRewindRun.Decide(Restore(), Blocked[blocker], Now);
         Assert.Equal((Pending, null, null), (run.Status.Phase, run.Status.Confirmation, run.Request));
     }
 
@@ -124,7 +124,7 @@ public sealed class TenantRestoreRunTests
     [InlineData("no StoreTenant", Failed)]
     public void A_confirmed_restore_waits_for_the_cluster_but_not_for_a_lost_tenant(string blocker, string phase)
     {
-        var run = TenantRestoreRun.Decide(Started(), Blocked[blocker], Now);
+        var run = TenantRewindRun.Decide(Started(), Blocked[blocker], Now);
         Assert.Equal((phase, null), (run.Status.Phase, run.Request));
     }
 
@@ -144,9 +144,9 @@ public sealed class TenantRestoreRunTests
         )
         {
             var run = Decide(restore, Idle);
-            var rejected = run.Complete(restore, new TenantRestoreResponse.Rejected("too old"), Now);
+            var rejected = run.Complete(restore, new TenantRewindResponse.Rejected("too old"), Now);
             Assert.Equal((Failed, null), (rejected.Phase, rejected.Confirmation));
-            Assert.Equal(phase, run.Complete(restore, new TenantRestoreResponse.Unknown("timeout"), Now).Phase);
+            Assert.Equal(phase, run.Complete(restore, new TenantRewindResponse.Unknown("timeout"), Now).Phase);
         }
     }
 
@@ -173,8 +173,8 @@ public sealed class TenantRestoreRunTests
 
     static StoreRestore Started() => Restore() with { Status = Decide(Restore(), Idle).Status };
 
-    static TenantRestoreRun Decide(StoreRestore restore, TenantRecord stored) =>
-        TenantRestoreRun.Decide(restore, new(View(stored), OtherRestore: null), Now);
+    static TenantRewindRun Decide(StoreRestore restore, TenantRecord stored) =>
+        TenantRewindRun.Decide(restore, new(View(stored), OtherRestore: null), Now);
 
     static TenantView View(TenantRecord? stored)
     {

@@ -17,11 +17,11 @@ using Store.State.History;
 namespace Store.History.Service;
 
 /// <summary>The dry_run, check_only and raw fields of a restore or revert request.</summary>
-public readonly record struct RestoreMode(bool IsDryRun, bool ChecksOnly, bool IsRaw);
+public readonly record struct KeyUndoMode(bool IsDryRun, bool ChecksOnly, bool IsRaw);
 
 /// <summary>Checks the permissions and limits of a restore plan, and writes it through the Raft log.</summary>
 /// <param name="maxBytes">The maximum memory in bytes that one restore may use.</param>
-public sealed class RestoreWriter(
+public sealed class KeyUndoWriter(
     INode node,
     MemberIdentity identity,
     AccessControl access,
@@ -76,10 +76,10 @@ public sealed class RestoreWriter(
     /// </summary>
     public async Task ApplyAsync(
         HistoryContext context,
-        RestorePlan plan,
+        KeyUndoPlan plan,
         Restore restore,
         RestoreResponse response,
-        RestoreMode mode
+        KeyUndoMode mode
     )
     {
         RequireWritable();
@@ -109,10 +109,10 @@ public sealed class RestoreWriter(
     /// </summary>
     public async Task ApplyAsync(
         HistoryContext context,
-        BackupRestorePlan plan,
+        BackupKeyUndoPlan plan,
         IAsyncEnumerable<Change> changes,
         RestoreResponse response,
-        RestoreMode mode
+        KeyUndoMode mode
     )
     {
         RequireWritable();
@@ -121,7 +121,7 @@ public sealed class RestoreWriter(
             all.Clear();
         try
         {
-            foreach (var txn in BackupRestorePlan.Transactions(all, options.MaxRequestBytes))
+            foreach (var txn in BackupKeyUndoPlan.Transactions(all, options.MaxRequestBytes))
             {
                 var command = new Command { Txn = txn };
                 context.Call.Share?.Additions.Charge(txn.CalculateSize());

@@ -11,7 +11,7 @@ using Operator.Core.Tenants;
 namespace Operator.Controller.Controllers;
 
 /// <summary>Observes the tenant of a StoreRestore, and sends the request that the restore needs next.</summary>
-sealed class TenantRestorer(
+sealed class TenantRewinder(
     StoreTenantObserver observer,
     TenantHosts hosts,
     Caches caches,
@@ -19,7 +19,7 @@ sealed class TenantRestorer(
     TimeProvider time
 )
 {
-    sealed record StartCall(string Uid, CancellationTokenSource Cancellation, Task<TenantRestoreResponse> Response);
+    sealed record StartCall(string Uid, CancellationTokenSource Cancellation, Task<TenantRewindResponse> Response);
 
     /// <summary>
     /// The outstanding start requests, by StoreRestore. A request can take minutes, so it outlives the reconcile that
@@ -36,9 +36,9 @@ sealed class TenantRestorer(
     )
     {
         var view = caches.TenantOf(restore) is { } tenant ? await observer.LocateAsync(tenant, cancellation) : null;
-        var run = TenantRestoreRun.Decide(
+        var run = TenantRewindRun.Decide(
             restore,
-            new TenantRestoreContext(view, otherRestore),
+            new TenantRewindContext(view, otherRestore),
             time.GetUtcNow().UtcDateTime
         );
         var key = ObjectKey.Of(restore);
@@ -46,8 +46,8 @@ sealed class TenantRestorer(
             Forget(key);
         var response = run.Request switch
         {
-            TenantRestoreCall.DryRun => await SendAsync(restore, view!, TenantRestoreCall.DryRun, cancellation),
-            TenantRestoreCall.Start => await PollStartAsync(restore, view!),
+            TenantRewindCall.DryRun => await SendAsync(restore, view!, TenantRewindCall.DryRun, cancellation),
+            TenantRewindCall.Start => await PollStartAsync(restore, view!),
             _ => null,
         };
         return response is null ? run.Status : run.Complete(restore, response, time.GetUtcNow().UtcDateTime);
@@ -63,14 +63,14 @@ sealed class TenantRestorer(
     }
 
     /// <summary>Sends the start request unless it is outstanding. Returns <c>null</c> until it completes.</summary>
-    async Task<TenantRestoreResponse?> PollStartAsync(StoreRestore restore, TenantView view)
+    async Task<TenantRewindResponse?> PollStartAsync(StoreRestore restore, TenantView view)
     {
         var key = ObjectKey.Of(restore);
         if (!starts.TryGetValue(key, out var call))
         {
             guard.Require();
             var cancellation = CancellationTokenSource.CreateLinkedTokenSource(guard.Lost);
-            var response = SendAsync(restore, view, TenantRestoreCall.Start, cancellation.Token);
+            var response = SendAsync(restore, view, TenantRewindCall.Start, cancellation.Token);
             call = new StartCall(restore.Metadata.Uid, cancellation, response);
             starts[key] = call;
         }
@@ -81,13 +81,13 @@ sealed class TenantRestorer(
         return await call.Response;
     }
 
-    async Task<TenantRestoreResponse> SendAsync(
+    async Task<TenantRewindResponse> SendAsync(
         StoreRestore restore,
         TenantView view,
-        TenantRestoreCall kind,
+        TenantRewindCall kind,
         CancellationToken cancellation
     ) =>
         hosts.Connect(view.Cluster!, cancellation) is { } client
             ? await client.RestoreAsync(view.Tenant.StoreName, restore, kind)
-            : new TenantRestoreResponse.Unknown("no member is available");
+            : new TenantRewindResponse.Unknown("no member is available");
 }

@@ -8,7 +8,7 @@ namespace Store.Cli.KubernetesRestore;
 
 /// <summary>An earlier version of an object, converted to an API version that the server serves.</summary>
 /// <param name="NeedsProtobuf">Whether it contains fields that the schema lacks, which JSON cannot express.</param>
-sealed record RestoredObject(KubernetesKey Key, ApiType Type, JsonObject Resource, bool NeedsProtobuf = false)
+sealed record EarlierObject(KubernetesKey Key, ApiType Type, JsonObject Resource, bool NeedsProtobuf = false)
 {
     public string CollectionPath => Type.CollectionPath(Key.Namespace);
 
@@ -27,7 +27,7 @@ sealed record RestoredObject(KubernetesKey Key, ApiType Type, JsonObject Resourc
             : null;
 
     /// <summary>Decodes a well-formed value. Returns <c>null</c> if only the API server could convert it.</summary>
-    public static RestoredObject? Read(KubernetesKey key, ApiType type, ByteString value)
+    public static EarlierObject? Read(KubernetesKey key, ApiType type, ByteString value)
     {
         var (resource, unknown) = KubernetesObject.ReadLossless(value);
         if (resource is null)

@@ -11,7 +11,7 @@ namespace Store.History.Service;
 /// Plans a restore whose old values exist only in backups. The <see cref="Totals"/> and <see cref="Kept"/> properties
 /// are complete only after the plan's changes have been enumerated.
 /// </summary>
-public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
+public sealed class BackupKeyUndoPlan(HistoryReader reader, Restore restore)
 {
     public long PlannedRevision => restore.PlannedRevision;
 
@@ -51,12 +51,12 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
             var keptBefore = Totals.Kept;
             var isLeased = key.Old is { Lease: not 0 } || key.New is { Lease: not 0 };
             var kubernetes = KubernetesKey.Of(key.Key.Span, (key.Old ?? key.New)!.Value.Span);
-            var kind = RestoreRules.Classify(restore, Totals, kubernetes, key.Old != null, key.New != null, isLeased);
+            var kind = KeyUndoRules.Classify(restore, Totals, kubernetes, key.Old != null, key.New != null, isLeased);
             if (Totals.Kept > keptBefore)
                 Kept.Add(reader.LastWrite(ChangeKind.Created, key.Key), key.Key.Length);
             if (kind is null || !key.Differs)
                 continue;
-            RestoreRules.Count(Totals, kind.Value);
+            KeyUndoRules.Count(Totals, kind.Value);
             yield return reader.Describe(kind.Value, key.Key, key.New, key.Old, current);
         }
     }

@@ -13,7 +13,7 @@ namespace Store.State.Slicing;
 /// Applies a restore atomically in a single revision. A large restore makes two passes in slices: the first only plans,
 /// because a restore that fails must not take a revision, and the second writes.
 /// </summary>
-sealed class RestoreRunner(
+sealed class KeyUndoRunner(
     MvccStore store,
     AuthTable auth,
     Quota quota,
@@ -40,7 +40,7 @@ sealed class RestoreRunner(
         var restore = sliced.Command.Restore;
         var mayReadRetained = Authorize(command, RequiredAccess.ReadCompacted) == StoreError.None;
         var oldest = (mayReadRetained ? store.Floors : store.Points).HighestIn(restore.Key.Span, restore.RangeEnd.Span);
-        var error = RestoreRules.Check(new(store.Revision), new(oldest), restore);
+        var error = KeyUndoRules.Check(new(store.Revision), new(oldest), restore);
         if (error != StoreError.None)
             return error;
         error = Plan(sliced, out var keys);
@@ -82,7 +82,7 @@ sealed class RestoreRunner(
         return StoreError.None;
     }
 
-    StoreError Plan(SlicedCommand sliced, out List<RestoredKey> keys)
+    StoreError Plan(SlicedCommand sliced, out List<UndoneKey> keys)
     {
         var command = sliced.Command;
         var plan = NextSlice(sliced, sliced.Totals, out keys);
@@ -110,7 +110,7 @@ sealed class RestoreRunner(
     StoreError Authorize(Command command, RequiredAccess required) =>
         Authorization.Check(auth.View, new Credentials(command.Username, auth.View.Revision), required, _ => null);
 
-    bool MayRestore(string username, List<RestoredKey> keys) =>
+    bool MayRestore(string username, List<UndoneKey> keys) =>
         auth.View.Users.TryGetValue(username, out var user)
         && (
             user.IsRoot
@@ -127,11 +127,11 @@ sealed class RestoreRunner(
     }
 
     /// <summary>Plans the keys of one slice and removes them from the remaining range.</summary>
-    RestorePlan NextSlice(SlicedCommand sliced, RestoreTotals totals, out List<RestoredKey> keys)
+    KeyUndoPlan NextSlice(SlicedCommand sliced, RestoreTotals totals, out List<UndoneKey> keys)
     {
         var range = sliced.Remaining[0];
         var limit = sliced.Command.SliceKeys;
-        var plan = new RestorePlan(store.Reader, new(sliced.Command.Restore) { Key = range.Key }) { Totals = totals };
+        var plan = new KeyUndoPlan(store.Reader, new(sliced.Command.Restore) { Key = range.Key }) { Totals = totals };
         keys = [];
         while (plan.Next(limit == 0 ? int.MaxValue : (int)Math.Min(limit, PageKeys)) is { } page)
         {
@@ -150,7 +150,7 @@ sealed class RestoreRunner(
     /// Writes one restored key. The lease table does not need to be updated, because the plan excludes keys that are
     /// attached to a lease.
     /// </summary>
-    void Write(RestoredKey restored)
+    void Write(UndoneKey restored)
     {
         var entry = restored.Key.Entry;
         counter.Add(OperationCounts.OfChange(isDelete: restored.Kind == ChangeKind.Deleted));

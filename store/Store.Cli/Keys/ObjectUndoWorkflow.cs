@@ -8,19 +8,19 @@ using Store.Protocol;
 namespace Store.Cli.Keys;
 
 /// <summary>Prints the plan for Kubernetes objects, prompts for confirmation and applies the plan.</summary>
-sealed class ObjectRestoreWorkflow(HistoryInvocation run)
+sealed class ObjectUndoWorkflow(HistoryInvocation run)
 {
     const int LabelWidth = 13;
 
     readonly bool isJson = run.IsJson;
 
     /// <summary>Returns the exit code, which is 0 only for a dry run or a complete restore.</summary>
-    public async Task<int> RunAsync(ObjectRestoreRequest request)
+    public async Task<int> RunAsync(ObjectUndoRequest request)
     {
         using var server = ApiServer.Open(run.Parsed);
-        var restore = new ObjectRestore(run.Connection, server);
+        var restore = new ObjectUndo(run.Connection, server);
         var plan = await restore.PlanAsync(request, CancellationToken.None);
-        if (run.Has(RestoreWorkflow.DryRun))
+        if (run.Has(KeyUndoWorkflow.DryRun))
         {
             Print(plan);
             return 0;
@@ -51,7 +51,7 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
     /// <summary>
     /// Returns the plan to apply, or <c>null</c> if the user declines. A correction writes, so it needs consent too.
     /// </summary>
-    async Task<ObjectRestorePlan?> ConfirmAsync(ObjectRestore restore, ObjectRestorePlan plan)
+    async Task<ObjectUndoPlan?> ConfirmAsync(ObjectUndo restore, ObjectUndoPlan plan)
     {
         var prompts = !run.Has(Vocabulary.Yes);
         if (prompts && !Confirm(plan))
@@ -64,13 +64,13 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         return Confirm(corrected ?? plan) ? corrected ?? plan : null;
     }
 
-    bool Confirm(ObjectRestorePlan plan)
+    bool Confirm(ObjectUndoPlan plan)
     {
         Print(plan);
         return !plan.Objects.Any(planned => planned.IsWrite) || run.Confirm("Apply these changes?");
     }
 
-    async Task<(int Failed, int Skipped)> ApplyAsync(ObjectRestore restore, ObjectRestorePlan plan)
+    async Task<(int Failed, int Skipped)> ApplyAsync(ObjectUndo restore, ObjectUndoPlan plan)
     {
         var (failed, skipped) = (0, 0);
         await foreach (var result in restore.ApplyAsync(plan, CancellationToken.None))
@@ -86,11 +86,11 @@ sealed class ObjectRestoreWorkflow(HistoryInvocation run)
         return (failed, skipped);
     }
 
-    void Print(ObjectRestorePlan plan)
+    void Print(ObjectUndoPlan plan)
     {
         var text = isJson ? run.Error : run.Out;
         text.WriteLine($"Restoring to revision {TimeFormat.Format(plan.To)} through {plan.Server}:");
-        var listsAll = isJson || run.Has(RestoreWorkflow.DryRun);
+        var listsAll = isJson || run.Has(KeyUndoWorkflow.DryRun);
         foreach (var planned in plan.Objects.Where(planned => listsAll || planned.Action != ObjectAction.Omit))
             Print(planned, Label(planned.Action), planned.Notes);
         var counts = plan.Objects.CountBy(planned => planned.Action).OrderBy(count => count.Key);

@@ -12,7 +12,7 @@ namespace Store.Cli.Keys;
 /// range is divided at each deleted key that is not selected. Without such keys, the restore is one revision.
 /// </summary>
 /// <param name="request">The restore of all deleted keys in the range.</param>
-sealed class DeletedKeysRestore(MemberConnection connection, RestoreRequest request, IReadOnlySet<ByteString> selected)
+sealed class DeletedKeysUndo(MemberConnection connection, RestoreRequest request, IReadOnlySet<ByteString> selected)
 {
     /// <summary>The first and the last key of each part of the latest plan.</summary>
     readonly List<(ByteString First, ByteString Last)> parts = [];
@@ -51,11 +51,11 @@ sealed class DeletedKeysRestore(MemberConnection connection, RestoreRequest requ
         return (keys, at);
     }
 
-    public IAsyncEnumerable<RestoreResponse> SendAsync(RestoreStep step, long planned) =>
+    public IAsyncEnumerable<RestoreResponse> SendAsync(KeyUndoStep step, long planned) =>
         step switch
         {
-            RestoreStep.Plan => PlanAsync(),
-            RestoreStep.Check => parts
+            KeyUndoStep.Plan => PlanAsync(),
+            KeyUndoStep.Check => parts
                 .ToAsyncEnumerable()
                 .SelectMany(part => connection.RestoreAsync(new(RequestFor(part, planned)) { CheckOnly = true })),
             _ => ApplyAsync(planned),

@@ -11,7 +11,7 @@ using Store.State.History;
 namespace Store.Cli.Keys;
 
 /// <summary>The requests of a restore. The check lets the member reject it before the user is prompted.</summary>
-enum RestoreStep
+enum KeyUndoStep
 {
     Plan,
     Check,
@@ -26,10 +26,10 @@ enum RestoreStep
 /// Whether the restore runs without --only-deleted. In that case, the output suggests options that restore fewer keys.
 /// </param>
 /// <param name="send">A function that sends the request for a step, given the revision of the plan or 0.</param>
-sealed class RestoreWorkflow(
+sealed class KeyUndoWorkflow(
     HistoryInvocation run,
     bool restoresAll,
-    Func<RestoreStep, long, IAsyncEnumerable<RestoreResponse>> send
+    Func<KeyUndoStep, long, IAsyncEnumerable<RestoreResponse>> send
 )
 {
     public static readonly Option<bool> DryRun =
@@ -61,7 +61,7 @@ sealed class RestoreWorkflow(
             if (plan.IsEmpty && !run.Has(Raw) && findSelected is not null && await findSelected() is { } selected)
                 return await onObject(selected);
             if (!isDryRun && !plan.IsEmpty)
-                await send(RestoreStep.Check, 0).CountAsync();
+                await send(KeyUndoStep.Check, 0).CountAsync();
             if (!isJson)
                 await PrintAsync(plan);
             if (isDryRun || plan.IsEmpty)
@@ -90,7 +90,7 @@ sealed class RestoreWorkflow(
         var warning = new EncryptionKeyWarning(run);
         RestoreResponse? first = null,
             last = null;
-        await foreach (var response in send(RestoreStep.Plan, 0))
+        await foreach (var response in send(KeyUndoStep.Plan, 0))
         {
             first = first ?? response;
             last = response;
@@ -131,7 +131,7 @@ sealed class RestoreWorkflow(
     }
 
     /// <summary>Reverting the revision would also undo its changes outside the selected keys.</summary>
-    RestoreSelection DeletionAt(long revision) =>
+    UndoSelection DeletionAt(long revision) =>
         new(run.Keys)
         {
             At = revision - 1,
@@ -155,10 +155,10 @@ sealed class RestoreWorkflow(
     {
         if (isJson)
         {
-            await run.WriteJsonAsync(send(RestoreStep.Apply, plan.Revision));
+            await run.WriteJsonAsync(send(KeyUndoStep.Apply, plan.Revision));
             return;
         }
-        await foreach (var result in send(RestoreStep.Apply, plan.Revision))
+        await foreach (var result in send(KeyUndoStep.Apply, plan.Revision))
         {
             // The totals can differ from the plan, because the restore keeps keys that were created while the
             // confirmation prompt was open.

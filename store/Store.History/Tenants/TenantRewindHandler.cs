@@ -18,9 +18,9 @@ namespace Store.History.Tenants;
 
 /// <summary>
 /// Implements <c>TenantService.Restore</c>. The tenant is fenced only after the whole source has been read once, so a
-/// restore that cannot succeed changes nothing. <see cref="TenantRestoreJob"/> then writes the keys.
+/// restore that cannot succeed changes nothing. <see cref="TenantRewindJob"/> then writes the keys.
 /// </summary>
-public sealed class TenantRestoreHandler(INode node, TenantService tenants, TenantCapacity capacity, AgentPool agents)
+public sealed class TenantRewindHandler(INode node, TenantService tenants, TenantCapacity capacity, AgentPool agents)
 {
     const int MaxTokenLength = 256;
 
@@ -63,7 +63,7 @@ public sealed class TenantRestoreHandler(INode node, TenantService tenants, Tena
         return tenants.ProposeAsync(new() { Begin = begin }, request.Name, call);
     }
 
-    async Task<TenantRestorePlanner> PlanAsync(Tenant tenant, PointInTime point, RpcCall call)
+    async Task<TenantRewindPlanner> PlanAsync(Tenant tenant, PointInTime point, RpcCall call)
     {
         if (point.PointCase == PointInTime.PointOneofCase.Revision)
             RequireRestorable(tenant, point, point.Revision);

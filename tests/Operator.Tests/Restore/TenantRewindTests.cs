@@ -6,7 +6,7 @@ using static Operator.Tests.TenantWorld;
 namespace Operator.Tests;
 
 /// <summary>Restores a tenant in the simulation.</summary>
-public sealed class TenantRestoreTests
+public sealed class TenantRewindTests
 {
     /// <summary>The writes after a confirmation are the status, the start request, and the status again.</summary>
     const int Writes = 3;

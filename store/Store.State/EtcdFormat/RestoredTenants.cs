@@ -16,7 +16,7 @@ namespace Store.State.EtcdFormat;
 /// cannot resume, because its source belongs to the former cluster. It is rolled back if the backend has the history.
 /// Otherwise, it becomes an interrupted import, which stays fenced until the tenant is imported again or deleted.
 /// </remarks>
-sealed class TenantRestore
+sealed class RestoredTenants
 {
     /// <summary>
     /// The number of tenant IDs that are skipped when the revision is bumped. The former cluster may have assigned
@@ -39,7 +39,7 @@ sealed class TenantRestore
     readonly Dictionary<uint, long> rollbacks = [];
 
     /// <param name="compacted">The compacted revision of the backend.</param>
-    public TenantRestore(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options, long compacted)
+    public RestoredTenants(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options, long compacted)
     {
         bucket = new(options.IsPartial ? [] : read(BackendKeys.Tenants));
         // A rollback leaves gaps in the revisions, which only a compacted history may have.

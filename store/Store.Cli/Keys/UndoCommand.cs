@@ -11,7 +11,7 @@ using Store.State.History;
 namespace Store.Cli.Keys;
 
 /// <summary>Implements <c>store restore</c>.</summary>
-static class RestoreKeysCommand
+static class UndoCommand
 {
     const string Description = $"""
         Restore deleted or changed keys or Kubernetes objects to a point in time.
@@ -81,9 +81,9 @@ static class RestoreKeysCommand
             OnlyDeleted,
             Shallow,
             DeleteNew,
-            RestoreWorkflow.DryRun,
+            KeyUndoWorkflow.DryRun,
             Vocabulary.Yes,
-            RestoreWorkflow.Raw,
+            KeyUndoWorkflow.Raw,
             HistoryCommands.Prefix,
         };
         foreach (var option in ObjectOptions)
@@ -99,7 +99,7 @@ static class RestoreKeysCommand
             if (!run.Has(OnlyDeleted) || !run.Parsed.IsSpecified(At))
                 throw new ConfigurationException($"{filter.Name} requires --at and --only-deleted");
         var objectOption = Array.Find(ObjectOptions, option => run.Parsed.GetResult(option) is { Implicit: false });
-        if (objectOption is not null && run.Has(RestoreWorkflow.Raw))
+        if (objectOption is not null && run.Has(KeyUndoWorkflow.Raw))
             throw new ConfigurationException(
                 $"{objectOption.Name} cannot be used with --raw, which writes keys instead of objects; specify a key"
                     + " prefix instead, for example 'store restore PREFIX/secrets/NAMESPACE/ --only-deleted --raw'"
@@ -112,13 +112,13 @@ static class RestoreKeysCommand
         var undoesDeletion =
             run.Parsed.GetValue(At) is null
             && run.Keys.IsSingleKey
-            && !run.Has(RestoreWorkflow.Raw)
+            && !run.Has(KeyUndoWorkflow.Raw)
             && KubernetesKey.Guess(run.Keys.Key.Span) is not null;
         var at = run.GetPointInTime(At);
         var until = run.GetPointInTime(Until);
         HashSet<ByteString>? selected = null;
         if (at is not null && (until is not null || run.Has(Shallow)))
-            (selected, at) = await DeletedKeysRestore.FindAsync(run, at, until, run.Has(Shallow));
+            (selected, at) = await DeletedKeysUndo.FindAsync(run, at, until, run.Has(Shallow));
         return objectOption is not null || undoesDeletion
             ? await RestoreObjectsAsync(run, at, selected)
             : await RestoreKeysAsync(run, at, selected);
@@ -138,20 +138,20 @@ static class RestoreKeysCommand
                 ),
             OnlyDeleted = run.Has(OnlyDeleted),
             DeleteNew = run.Has(DeleteNew),
-            Raw = run.Has(RestoreWorkflow.Raw),
+            Raw = run.Has(KeyUndoWorkflow.Raw),
         };
         if (selected is not null)
         {
-            var restore = new DeletedKeysRestore(run.Connection, request, selected);
-            return new RestoreWorkflow(run, restoresAll: false, restore.SendAsync)
+            var restore = new DeletedKeysUndo(run.Connection, request, selected);
+            return new KeyUndoWorkflow(run, restoresAll: false, restore.SendAsync)
             {
                 CountRevisions = () => restore.Revisions,
             }.RunAsync(_ => RestoreObjectsAsync(run, at, selected));
         }
-        return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
+        return new KeyUndoWorkflow(run, restoresAll: !request.OnlyDeleted, (step, planned) =>
         {
-            request.DryRun = step == RestoreStep.Plan;
-            request.CheckOnly = step == RestoreStep.Check;
+            request.DryRun = step == KeyUndoStep.Plan;
+            request.CheckOnly = step == KeyUndoStep.Check;
             request.PlannedRevision = planned;
             return run.Connection.RestoreAsync(request);
         }).RunAsync(_ => RestoreObjectsAsync(run, request.To, selected: null), () => FirstObjectAsync(run));
@@ -180,7 +180,7 @@ static class RestoreKeysCommand
         if (selected is { Count: 0 })
             throw new ConfigurationException("no selected key was deleted in that period");
         IEnumerable<ByteString> keys = selected ?? (run.Keys.IsSingleKey ? [run.Keys.Bytes] : []);
-        var request = new ObjectRestoreRequest
+        var request = new ObjectUndoRequest
         {
             To = to,
             Keys = [.. keys.Select(key => key.ToStringUtf8())],
@@ -197,6 +197,6 @@ static class RestoreKeysCommand
                 Timeout = GoDuration.Parse(text)
                     ?? throw new ConfigurationException($"--timeout must be a duration such as 90s, not '{text}'"),
             };
-        return new ObjectRestoreWorkflow(run).RunAsync(request);
+        return new ObjectUndoWorkflow(run).RunAsync(request);
     }
 }

@@ -7,7 +7,7 @@ using Store.State.History;
 namespace Store.Cli.KubernetesRestore;
 
 /// <summary>Selects the Kubernetes objects to restore. An object must match every filter that is set.</summary>
-public sealed record ObjectRestoreRequest
+public sealed record ObjectUndoRequest
 {
     /// <summary>
     /// The point in time to restore to. If it is <c>null</c>, the restore undoes the latest deletion of the objects
@@ -114,8 +114,8 @@ public sealed record PlannedObject(KubernetesKey Key, ObjectAction Action, IRead
 /// <summary>The objects of a restore, in the order in which they are written.</summary>
 /// <param name="Server">The API server's URL and the kubeconfig context.</param>
 /// <param name="Warnings">Sentences about the whole plan, with control characters escaped.</param>
-public sealed record ObjectRestorePlan(
-    ObjectRestoreRequest Request,
+public sealed record ObjectUndoPlan(
+    ObjectUndoRequest Request,
     string Server,
     ResolvedRevision To,
     IReadOnlyList<PlannedObject> Objects,

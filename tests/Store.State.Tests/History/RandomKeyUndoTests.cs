@@ -13,7 +13,7 @@ namespace Store.State.Tests;
 /// Tests restores on random histories. A restore either produces the state that the model expects or writes nothing.
 /// </summary>
 [AlsoInSoak(Shard.Models)]
-public sealed class RandomRestoreTests
+public sealed class RandomKeyUndoTests
 {
     const long Lease = 7;
 

@@ -14,15 +14,15 @@ namespace Store.Cli.LocalConsole;
 /// Secrets, and exactly the objects that the user saw are written.
 /// </summary>
 /// <param name="restore">The restore, or <c>null</c> if no kubeconfig could be loaded.</param>
-sealed class RestoreRoutes(ObjectRestore? restore)
+sealed class ObjectUndoRoutes(ObjectUndo? restore)
 {
     const int MaxPlans = 4,
         MaxPreviewBytes = 16 << 20;
 
-    readonly OrderedDictionary<string, ObjectRestorePlan> plans = [];
+    readonly OrderedDictionary<string, ObjectUndoPlan> plans = [];
     int isApplying;
 
-    ObjectRestore Restore =>
+    ObjectUndo Restore =>
         restore ?? throw Error(StatusCode.FailedPrecondition, "run 'store console' again with --kubeconfig");
 
     public async Task PlanAsync(JsonExchange exchange)
@@ -73,7 +73,7 @@ sealed class RestoreRoutes(ObjectRestore? restore)
         }
     }
 
-    async Task ApplyAsync(ObjectRestorePlan plan, JsonExchange exchange)
+    async Task ApplyAsync(ObjectUndoPlan plan, JsonExchange exchange)
     {
         var totals = new ApplyProgress
         {
@@ -145,7 +145,7 @@ sealed class RestoreRoutes(ObjectRestore? restore)
         KeyValue? KeyValueOf(ByteString? value) => value is null ? null : new() { Key = entry.Key, Value = value };
     }
 
-    string Keep(ObjectRestorePlan plan)
+    string Keep(ObjectUndoPlan plan)
     {
         var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
         lock (plans)
@@ -157,7 +157,7 @@ sealed class RestoreRoutes(ObjectRestore? restore)
         return id;
     }
 
-    ObjectRestorePlan Take(string id)
+    ObjectUndoPlan Take(string id)
     {
         lock (plans)
             return plans.Remove(id, out var plan)
