@@ -1,10 +1,9 @@
 using Google.Protobuf;
 using Store.Api;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.History.Service;
 using Store.History.Tenants;
 using Store.Node.Loop;
-using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
@@ -17,7 +16,7 @@ using static Store.Rpc.Calls.MethodTraits;
 
 namespace Store.History;
 
-/// <summary>Defines the method table entries for the history and backup services.</summary>
+/// <summary>Defines the method table entries for the history service.</summary>
 public static class HistoryMethods
 {
     public static RpcMethod[] Create(
@@ -36,7 +35,6 @@ public static class HistoryMethods
         [
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
             .. Methods(new ActivityHandler(contexts)),
-            .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
             .. Methods(new TenantRewindHandler(node, tenants, new(node, options), agents)),
         ];
     }
@@ -113,19 +111,6 @@ public static class HistoryMethods
                 Subject = request => new(request) { IsDryRun = request.DryRun },
             },
         ];
-
-    public static RpcMethod[] Methods(BackupService backups, AgentPool agents)
-    {
-        const MethodTraits Traits = Unmetered | OnLearners;
-        var backupAccess = Require(RequiredAccess.Backup);
-        return
-        [
-            new ServerStream<CopyRequest>(backups.CopyAsync, backupAccess, Traits),
-            new Unary<RoleRequest>(BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
-            new Unary<ClusterRequest>(backups.ClusterAsync, backupAccess, Traits) { Flow = FlowClass.Exempt },
-            new Duplex<AgentResponse>(agents.ServeAsync, backupAccess, Traits),
-        ];
-    }
 
     /// <summary>Creates a streaming method that requires read permission for the key range of its request.</summary>
     static ServerStream<TRequest> Read<TRequest>(

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Store.Storage;
 
 /// <summary>Declares the libc functions that .NET does not expose.</summary>
-static partial class LibC
+public static partial class LibC
 {
     /// <summary>The flags O_RDONLY | O_CLOEXEC, which have the same value on x86-64 and arm64.</summary>
     internal const int OpenForReading = 0x80000;

@@ -1,23 +1,21 @@
 using System.CommandLine;
 using System.Text;
+using Store.Backup.Commands;
 using Store.Cli.Keys;
 using Store.Cli.LocalConsole;
 using Store.Cli.Options;
 using Store.Cli.Standby;
 using Store.Cli.Tenants;
 using Store.Cli.Upgrades;
-using Store.Commands;
-using Store.Commands.Agent;
 using Store.Commands.Completion;
 using Store.Commands.Debugging;
-using Store.Commands.Inspect;
-using Store.Commands.Kubeadm;
-using Store.Commands.Migrate;
-using Store.Commands.Recover;
-using Store.Commands.Salvage;
-using Store.Commands.Snapshots;
 using Store.Config;
+using Store.Kubeadm;
+using Store.Migrate;
 using Store.Node.Versioning;
+using Store.Repair.Inspect;
+using Store.Repair.Recover;
+using Store.Repair.Salvage;
 
 namespace Store;
 

@@ -100,7 +100,7 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
                 Path.Combine(Repository.Root, "charts/store-operator/monitoring/dashboards"),
                 "*.json"
             )
-            // The demo has no backups or tenants. Store.Agent.Tests and Store.Server.Tests cover those dashboards.
+            // The demo has no backups or tenants. Store.Backup.Tests and Store.Server.Tests cover those dashboards.
             where Path.GetFileName(file) is not ("backups.json" or "tenants.json")
             let dashboard = JsonElement.Parse(File.ReadAllText(file))
             from panel in dashboard.GetProperty("panels").EnumerateArray()

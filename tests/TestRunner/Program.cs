@@ -20,7 +20,7 @@ if (selection is null)
 }
 
 // The longest suites start first, so that both lanes finish at about the same time.
-string[] longestFirst = ["Kubernetes", "EndToEnd", "Operator", "Store.Server", "Store.Agent", "Store.Simulation"];
+string[] longestFirst = ["Kubernetes", "EndToEnd", "Operator", "Store.Server", "Store.Backup", "Store.Simulation"];
 var suites = new ConcurrentQueue<string>(
     longestFirst
         .Select(name => $"{name}.Tests")

@@ -2,7 +2,7 @@ using System.Net.Security;
 using Operator.Api;
 using Operator.Cli.Platform;
 using Operator.Cli.Tunnel;
-using Store.Client.WebConsole;
+using Store.WebConsole;
 
 namespace Operator.Cli.Commands;
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Operator.Cli.Platform;
-using Store.Client.WebConsole;
+using Store.WebConsole;
 
 namespace Operator.Cli.Tunnel;
 

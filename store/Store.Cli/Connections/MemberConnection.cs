@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Grpc.Core;
 using Store.Client;
+using Store.Kubernetes.Undo;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
@@ -9,7 +10,7 @@ namespace Store.Cli.Connections;
 
 /// <summary>A command's connection to one member, with the calls that select keys.</summary>
 /// <param name="parsed">The command line, which may have options for the etcd cluster of a shadow.</param>
-public sealed class MemberConnection(MemberClient member, ParseResult? parsed = null) : IDisposable
+public sealed class MemberConnection(MemberClient member, ParseResult? parsed = null) : IObjectStorage, IDisposable
 {
     readonly ShadowLink shadow = new(member, parsed);
     bool isShadow;
@@ -19,7 +20,6 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
 
     internal ParseResult? Parsed => parsed;
 
-    /// <summary>The tenant whose keys root selects, or <c>null</c> for the user's own keyspace.</summary>
     public string? Tenant { get; set; }
 
     /// <summary>Connects to the first endpoint that responds.</summary>
@@ -74,7 +74,6 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
         }
     }
 
-    /// <summary>Reads keys as they are after every write that was acknowledged before the call.</summary>
     public async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation)
     {
         var isCurrent = isShadow = isShadow && await shadow.CatchUpAsync(cancellation);
@@ -90,16 +89,13 @@ public sealed class MemberConnection(MemberClient member, ParseResult? parsed = 
         }
     }
 
-    /// <summary>Returns the connection for writes, which leads to etcd if an earlier read found a shadow.</summary>
-    /// <exception cref="ConfigurationException">etcd cannot be reached.</exception>
-    public async Task<MemberConnection> ForWritesAsync()
+    public async Task<IObjectStorage> ForWritesAsync()
     {
         if (isShadow && etcd is null && await shadow.ConnectAsync(CancellationToken.None) is { } source)
             etcd = new MemberConnection(source);
         return isShadow ? etcd ?? this : this;
     }
 
-    /// <summary>Sends a transaction. It cannot be canceled, so that the caller learns its outcome.</summary>
     public Task<TxnResponse> TxnAsync(TxnRequest request) =>
         member.InvokeAsync(
             (channel, headers) => new KV.KVClient(channel).TxnAsync(request, WithTenant(headers)).ResponseAsync,

@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Cli.Suggestions;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Rpc.Json;

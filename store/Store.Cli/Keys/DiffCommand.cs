@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Cli.Output;
+using Store.Client;
 using Store.Protocol.History;
 
 namespace Store.Cli.Keys;

@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
-using Store.Cli.Connections;
-using Store.History.Kubernetes;
+using Store.Client;
+using Store.Kubernetes.Objects;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;

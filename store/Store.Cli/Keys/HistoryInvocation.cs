@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
+using Store.Client;
 
 namespace Store.Cli.Keys;
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Cli.Connections;
 using Store.Cli.Suggestions;
 using Store.Client;
 using Store.Client.Times;

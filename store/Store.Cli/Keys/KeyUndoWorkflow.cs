@@ -4,7 +4,7 @@ using Store.Cli.Options;
 using Store.Cli.Output;
 using Store.Cli.Suggestions;
 using Store.Client;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol.History;
 using Store.State.History;
 

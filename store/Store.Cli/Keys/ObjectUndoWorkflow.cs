@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
-using Store.Cli.KubernetesApi;
-using Store.Cli.KubernetesRestore;
+using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Cli.Output;
+using Store.Cli.Suggestions;
+using Store.Kubernetes.Undo;
 using Store.Protocol;
 
 namespace Store.Cli.Keys;
@@ -17,8 +18,8 @@ sealed class ObjectUndoWorkflow(HistoryInvocation run)
     /// <summary>Returns the exit code, which is 0 only for a dry run or a complete restore.</summary>
     public async Task<int> RunAsync(ObjectUndoRequest request)
     {
-        using var server = ApiServer.Open(run.Parsed);
-        var restore = new ObjectUndo(run.Connection, server);
+        using var server = KubeconfigOptions.Open(run.Parsed);
+        var restore = new ObjectUndo(run.Connection, run.Connection.Commands, server);
         var plan = await restore.PlanAsync(request, CancellationToken.None);
         if (run.Has(KeyUndoWorkflow.DryRun))
         {

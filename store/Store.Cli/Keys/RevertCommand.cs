@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Store.Cli.Connections;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.State.History;
@@ -53,7 +54,7 @@ static class RevertCommand
 
     static ConfigurationException BypassesApiServer(HistoryInvocation run, long revision, KubernetesKey? found)
     {
-        var keys = found is null ? new("KEY", HasPrefixFlag: false) : KeySelection.Of(found);
+        var keys = found is null ? new("KEY", HasPrefixFlag: false) : SuggestedCommands.SelectionOf(found);
         return new(
             $"revision {revision} changed a Kubernetes object, and reverting it would bypass the API server; instead,"
                 + $" run: {run.Commands.Restore(new(keys) { At = revision - 1 })}"

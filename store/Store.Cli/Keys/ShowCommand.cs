@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Store.Cli.Options;
 using Store.Cli.Output;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using Google.Protobuf;
 using Store.Cli.Connections;
-using Store.Cli.KubernetesApi;
-using Store.Cli.KubernetesRestore;
 using Store.Cli.Options;
+using Store.Kubernetes.Undo;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.State.History;
@@ -65,9 +64,9 @@ static class UndoCommand
         Namespace,
         Resources,
         NoDependents,
-        Kubeconfig.UserOption,
+        KubeconfigOptions.User,
         Timeout,
-        .. Kubeconfig.Options,
+        .. KubeconfigOptions.All,
         .. ShadowLink.Options,
     ];
 
@@ -189,7 +188,7 @@ static class UndoCommand
             Resources = run.Parsed.GetValue(Resources) ?? [],
             OnlyDeleted = run.Has(OnlyDeleted),
             SkipsDependents = run.Has(NoDependents),
-            User = run.Parsed.GetValue(Kubeconfig.UserOption),
+            User = run.Parsed.GetValue(KubeconfigOptions.User),
         };
         if (run.Parsed.GetValue(Timeout) is { } text)
             request = request with

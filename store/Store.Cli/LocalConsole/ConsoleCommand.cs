@@ -3,15 +3,15 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
-using Store.Cli.KubernetesApi;
-using Store.Cli.KubernetesRestore;
 using Store.Cli.Options;
 using Store.Cli.Suggestions;
 using Store.Client;
-using Store.Client.WebConsole;
+using Store.Kubernetes.Api;
+using Store.Kubernetes.Undo;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.LocalConsole;
+using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
 
@@ -37,7 +37,7 @@ public static class ConsoleCommand
     public static Command Create()
     {
         var command = new Command("console", Description) { Port, NoBrowser, Vocabulary.Tenant };
-        command.WithOptions([.. ConnectionOptions.All, .. Kubeconfig.Options, .. ShadowLink.Options]);
+        command.WithOptions([.. ConnectionOptions.All, .. KubeconfigOptions.All, .. ShadowLink.Options]);
         command.SetAction(parsed => ClientCommand.RunAsync(parsed, connection => RunAsync(parsed, connection)));
         return command;
     }
@@ -61,7 +61,7 @@ public static class ConsoleCommand
         using var browser = new BrowserLauncher();
         var listener = new ConsoleListener(
             new(connection),
-            new(api is null ? null : new ObjectUndo(connection, api)),
+            new(api is null ? null : new ObjectUndo(connection, connection.Commands, api)),
             info
         );
         await listener.RunAsync(parsed.GetValue(Port), link =>
@@ -135,11 +135,11 @@ public static class ConsoleCommand
     {
         try
         {
-            var api = ApiServer.Open(parsed);
+            var api = KubeconfigOptions.Open(parsed);
             info.Kubernetes = new() { Server = api.Name };
             return api;
         }
-        catch (ConfigurationException e) when (Kubeconfig.Options.All(option => parsed.GetResult(option) is null))
+        catch (ConfigurationException e) when (KubeconfigOptions.All.All(option => parsed.GetResult(option) is null))
         {
             info.KubernetesProblem = e.Message;
             return null;

@@ -6,11 +6,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Store.Client;
-using Store.Client.WebConsole;
-using Store.History.WebConsole;
 using Store.Protocol;
 using Store.Protocol.LocalConsole;
 using Store.Rpc.Http;
+using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
 

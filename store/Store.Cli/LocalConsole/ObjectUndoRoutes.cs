@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Cli.KubernetesRestore;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
+using Store.Kubernetes.Undo;
 using Store.Protocol.History;
 using Store.Protocol.LocalConsole;
 using Store.Protocol.Mvccpb;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Google.Protobuf;
-using Store.Cli.Connections;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.History;
 

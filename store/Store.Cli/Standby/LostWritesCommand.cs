@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Store.Cli.Links;
 using Store.Cli.Options;
 using Store.Cli.Output;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol;
 using Store.Protocol.Replication;
 using static Store.Protocol.Mvccpb.Event.Types;

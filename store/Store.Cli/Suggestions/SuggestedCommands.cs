@@ -1,7 +1,10 @@
 using System.CommandLine;
+using Google.Protobuf;
 using Store.Cli.Connections;
-using Store.Cli.KubernetesApi;
 using Store.Cli.Options;
+using Store.Client;
+using Store.Kubernetes.Undo;
+using Store.State.History;
 using static Store.Client.ShellWords;
 
 namespace Store.Cli.Suggestions;
@@ -15,6 +18,7 @@ namespace Store.Cli.Suggestions;
 /// <param name="Keyspace">The quoted flag that selects a tenant, or an empty string.</param>
 /// <param name="Kubernetes">The quoted flags that select the API server and its user.</param>
 public sealed record SuggestedCommands(string Program, string Connection, string Keyspace = "", string Kubernetes = "")
+    : IUndoCommands
 {
     const string DefaultProgram = "store";
 
@@ -38,8 +42,8 @@ public sealed record SuggestedCommands(string Program, string Connection, string
         )
         {
             Helm = Join(
-                parsed.GetValue(Kubeconfig.PathOption) is { } path ? Flag("--kubeconfig", path) : null,
-                parsed.GetValue(Kubeconfig.ContextOption) is { } context ? Flag("--kube-context", context) : null
+                parsed.GetValue(KubeconfigOptions.File) is { } path ? Flag("--kubeconfig", path) : null,
+                parsed.GetValue(KubeconfigOptions.Context) is { } context ? Flag("--kube-context", context) : null
             ),
         };
     }
@@ -112,6 +116,15 @@ public sealed record SuggestedCommands(string Program, string Connection, string
     /// <summary>Builds a command for the whole cluster, such as <c>store standby status</c>.</summary>
     public string Cluster(params string[] words) => Join([Program, .. words.Select(Quote), Connection]);
 
+    public string UndoDeletion(KubernetesKey key) => Restore(new(SelectionOf(key)));
+
+    public string UndoRaw(KubernetesKey key, long revision) =>
+        Restore(new(SelectionOf(key)) { At = revision, Raw = true });
+
+    public string ListDeletions() => History(keys: null, "--summary", "--deleted");
+
+    public string ListOlderChanges(KubernetesKey key) => History(SelectionOf(key), "--since 30d");
+
     public string HelmRollback(string release, int revision, string namespaceName) =>
         Join($"helm rollback {Quote(release)} {revision}", Flag("-n", namespaceName), Helm);
 
@@ -121,4 +134,6 @@ public sealed record SuggestedCommands(string Program, string Connection, string
         var safe = keys.IsSingleKey ? KeySelection.Of(keys.Bytes) : KeySelection.OfPrefix(keys.Bytes);
         return Join(Quote(safe.Name), safe.HasPrefixFlag ? "--prefix" : null);
     }
+
+    public static KeySelection SelectionOf(KubernetesKey key) => KeySelection.Of(ByteString.CopyFromUtf8($"{key}"));
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Store.Cli.Connections;
-using Store.Cli.KubernetesApi;
 using Store.Client;
 
 namespace Store.Cli.Suggestions;
@@ -28,8 +27,8 @@ static partial class TargetFlags
         select new TargetFlag(option, value, IsVariable: !flags.IsSpecified(option));
 
     public static IEnumerable<TargetFlag> OfKubernetes(ParseResult parsed) =>
-        from option in Kubeconfig
-            .Options.Append(Kubeconfig.UserOption)
+        from option in KubeconfigOptions
+            .All.Append(KubeconfigOptions.User)
             .Concat(ShadowLink.Options)
             .Cast<Option<string>>()
         let value = parsed.GetValue(option)

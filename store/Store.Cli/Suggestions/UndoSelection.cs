@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.Cli.Connections;
+using Store.Client;
 using Store.Protocol.History;
 using Store.State.Keyspaces;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using Grpc.Core;
-using Store.Agent.Scratch;
 using Store.Cli.Output;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Tenants;
-using Store.Storage.Restore;
+using Store.Storage.Files;
+using Store.Storage.Import;
 using Store.Telemetry.Logging;
 
 namespace Store.Cli.Tenants;

@@ -8,7 +8,7 @@ using Store.Protocol.Tenants;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 using Store.Storage;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 
 namespace Store.Cli.Tenants;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Google.Protobuf;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.State.History;
 using Store.State.Mvcc;
 

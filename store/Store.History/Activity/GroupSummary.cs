@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.State.History;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.State.History;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 

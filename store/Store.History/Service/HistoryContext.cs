@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Api;
-using Store.History.Backups;
-using Store.History.Kubernetes;
+using Store.Api.Backups;
+using Store.Kubernetes.Objects;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Protocol.History;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;

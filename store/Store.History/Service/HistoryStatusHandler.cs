@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.Node.Loop;
 using Store.Protocol.History;
 using Store.Rpc.Calls;

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
 using Store.Rpc.Calls;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Api;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
 using Store.Node.Loop;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;

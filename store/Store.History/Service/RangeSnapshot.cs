@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Grpc.Core;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.Protocol.History;
 using Store.State.History;
 using Store.State.Mvcc;

@@ -1,6 +1,6 @@
 using Grpc.Core;
+using Store.Api.Backups;
 using Store.Api.Tenants;
-using Store.History.Backups;
 using Store.History.Service;
 using Store.Node.Loop;
 using Store.Protocol.History;

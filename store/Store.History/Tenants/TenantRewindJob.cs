@@ -1,8 +1,8 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using Store.Api;
+using Store.Api.Backups;
 using Store.Api.Tenants;
-using Store.History.Backups;
 using Store.History.Service;
 using Store.Node.Loop;
 using Store.Protocol.Backup;
@@ -34,7 +34,7 @@ public sealed class TenantRewindJob(INode node, AgentPool agents, ApiOptions opt
     static readonly TimeSpan TakeoverDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>The agent serves one query per client at a time, which bounds the restores from backups.</summary>
-    readonly Client client = new("tenant restore");
+    readonly Rpc.FlowControl.Client client = new("tenant restore");
 
     /// <summary>Bounds the restores from history, each of which holds a page of keys.</summary>
     readonly Channel<bool> historyReaders = Channel.CreateBounded<bool>(4);

@@ -12,7 +12,7 @@ using Store.State.StateMachines;
 using Store.Storage;
 using Store.Storage.Data;
 using Store.Storage.Engine;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Store.Storage.Wal;
 
 namespace Store.Node.Bootstrap;

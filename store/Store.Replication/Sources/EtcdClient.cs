@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Agent.Scratch;
 using Store.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using Store.Storage.Files;
 using Store.Telemetry.Throttling;
 using static Store.Protocol.Etcdserverpb.Maintenance;
 

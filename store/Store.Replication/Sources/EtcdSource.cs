@@ -7,7 +7,7 @@ using Store.Rpc.Security;
 using Store.State.Auth;
 using Store.State.Links;
 using Store.State.Mvcc;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Sources;

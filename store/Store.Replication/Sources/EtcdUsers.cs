@@ -1,7 +1,7 @@
 using Store.Protocol.Replication;
 using Store.State.Auth;
 using Store.State.Links;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Sources;

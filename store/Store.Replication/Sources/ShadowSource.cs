@@ -1,8 +1,8 @@
-using Store.Agent.Scratch;
 using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
 using Store.State.Auth;
+using Store.Storage.Files;
 using Store.Telemetry.Throttling;
 
 namespace Store.Replication.Sources;

@@ -1,7 +1,7 @@
-using Store.Agent.Scratch;
 using Store.Client;
 using Store.Protocol.Replication;
 using Store.Replication.Following;
+using Store.Storage.Files;
 
 namespace Store.Replication.Sources;
 

@@ -7,7 +7,7 @@ using Store.State.Salvage;
 using Store.Storage.Data;
 using Store.Storage.Engine;
 using Store.Storage.Files;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Store.Storage.Snapshots;
 
 namespace Store.Storage.Salvage;

@@ -2,13 +2,12 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using Store.Agent;
+using Store.Backup;
 using Store.Cli.Invocations;
 using Store.Client;
 using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Protocol;
-using Store.Startup;
 using Store.State.Engine;
 using Store.Storage;
 
@@ -59,7 +58,7 @@ static class CommandInvoker
         if (parsed.Action is HelpAction)
             parsed.CommandResult.Command.TreatUnmatchedTokensAsErrors = true;
         else if ((UserInput.FindSplitTime(parsed) ?? SyntaxError(parsed)) is { } error)
-            return Fail(parsed, error);
+            return CommandFailure.Report(parsed, error);
         try
         {
             return await parsed.InvokeAsync(Invocation);
@@ -74,26 +73,12 @@ static class CommandInvoker
                         or ClientException
             )
         {
-            return Fail(parsed, e.Message);
+            return CommandFailure.Report(parsed, e.Message);
         }
     }
 
     /// <summary>Returns whether the arguments name only a group of commands, such as `store debug`.</summary>
     public static bool IsGroup(ParseResult parsed) => parsed.CommandResult.Command.Subcommands.Count > 0;
-
-    /// <summary>Prints an error message and returns the exit code.</summary>
-    public static int Fail(ParseResult parsed, string message)
-    {
-        var prefix = PathOf(parsed.CommandResult).Split(' ') switch
-        {
-            // These commands also run as containers in the member's pod, so they use the member's error prefix.
-            [_, "snapshot" or "agent", ..] => "store",
-            ["store", var command, ..] => $"store {command}",
-            var path => path[0],
-        };
-        ProcessExit.Print(ControlCharacters.Escape(message, kept: "\n\t"), prefix);
-        return 1;
-    }
 
     static IEnumerable<Option> OptionsIn(Command command) =>
         command.Options.Concat(command.Subcommands.SelectMany(OptionsIn));
@@ -113,7 +98,7 @@ static class CommandInvoker
 
     static string? SyntaxError(ParseResult parsed)
     {
-        var see = $"see '{PathOf(parsed.CommandResult)} --help'";
+        var see = $"see '{CommandFailure.PathOf(parsed.CommandResult)} --help'";
         // System.CommandLine treats an unknown option as a positional argument if the command accepts one.
         var positional = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
             ? []
@@ -131,7 +116,4 @@ static class CommandInvoker
             [var first, ..] => first.Message.ReplaceLineEndings(" "),
         };
     }
-
-    static string PathOf(CommandResult result) =>
-        result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : result.Command.Name;
 }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Node.Configuration;
 using Store.Protocol.Etcdserverpb;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Store.Client;
+using Store.Config;
 using Store.Node.Bootstrap;
 using Store.Node.Configuration;
 using Store.Node.Peers;

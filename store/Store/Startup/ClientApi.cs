@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Store.Api;
 using Store.Api.Auth;
+using Store.Api.Backups;
 using Store.Api.Clusters;
 using Store.Api.Concurrency;
 using Store.Api.Health;
@@ -20,10 +21,8 @@ using Store.Cli.LocalConsole;
 using Store.Config;
 using Store.Debugging;
 using Store.History;
-using Store.History.Backups;
 using Store.History.Service;
 using Store.History.Tenants;
-using Store.History.WebConsole;
 using Store.Net.Listeners;
 using Store.Node;
 using Store.Node.Loop;
@@ -194,6 +193,7 @@ static class ClientApi
             .. TenantMethods.Methods(tenants),
             .. TenantMethods.Methods(snapshots, new(node, tenants, new(node, api), pacer, api)),
             .. HistoryMethods.Create(api, identity, node, flow, access, agents, tenants),
+            .. BackupMethods.Create(new(node, identity, flow, TimeProvider.System), agents),
         ];
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Store.Config;
-using Store.Discovery;
 using Store.Node.Configuration;
 using Store.Node.Versioning;
 using Store.Protocol;

@@ -1,5 +1,6 @@
 using System.Runtime;
 using Microsoft.Extensions.Logging;
+using Store.Cli.Invocations;
 using Store.Config;
 using Store.Debugging;
 using Store.Memory;

@@ -84,7 +84,7 @@ public sealed class ConsoleTests
             var script = Path.Combine(Repository.Root, ".ci/console-libraries");
             var limit = TimeSpan.FromMinutes(3);
             (await Shell.RunAsync(script, [directory.FullName], null, limit, cancellationToken: Token)).Succeeded();
-            var pages = Path.Combine(Repository.Root, "store/Store.History/WebConsole/Pages");
+            var pages = Path.Combine(Repository.Root, "store/Store.WebConsole/Pages");
             foreach (var name in new[] { "libraries.js", "libraries.css", "licenses.txt" })
                 Assert.True(
                     await File.ReadAllTextAsync(Path.Combine(directory.FullName, name), Token)

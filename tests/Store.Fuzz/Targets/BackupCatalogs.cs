@@ -1,7 +1,7 @@
-using Store.Agent;
-using Store.Agent.Catalog;
-using Store.Agent.Format;
-using Store.Agent.Targets;
+using Store.Backup;
+using Store.Backup.Catalog;
+using Store.Backup.Format;
+using Store.Backup.Targets;
 
 namespace Store.Fuzz;
 
@@ -108,7 +108,7 @@ sealed class BackupCatalogs : Parser
 
         string IBackupTarget.Location => "memory";
 
-        public Task<IReadOnlyList<Agent.Targets.StoredObject>> ListAsync(
+        public Task<IReadOnlyList<Backup.Targets.StoredObject>> ListAsync(
             string prefix,
             CancellationToken cancellationToken
         )

@@ -1,5 +1,5 @@
-using Store.Agent;
-using Store.Agent.Format;
+using Store.Backup;
+using Store.Backup.Format;
 
 namespace Store.Fuzz;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using Store.Cli.KubernetesRestore;
-using Store.History.Kubernetes;
+using Store.Kubernetes.Objects;
+using Store.Kubernetes.Undo;
 using Store.State.History;
 
 namespace Store.Fuzz;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Store.State.EtcdFormat;
 using Store.Storage;
 using Store.Storage.Bolt;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 
 namespace Store.Fuzz;
 

@@ -223,7 +223,11 @@ public sealed class BackupRoleTests : IAsyncLifetime
             await unread[^1].ResponseHeadersAsync;
         }
         using var snapshot = store.Maintenance.Snapshot(new(), store.Bob, cancellationToken: Token);
-        using var copy = new Backup.BackupClient(store.Channel).Copy(new(), store.Bob, cancellationToken: Token);
+        using var copy = new Protocol.Backup.Backup.BackupClient(store.Channel).Copy(
+            new(),
+            store.Bob,
+            cancellationToken: Token
+        );
         await Wait.UntilAsync(async () => await GetQueuedCountAsync() >= 2);
 
         await store.Users.UserRevokeRoleAsync(

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using Store.History.Backups;
+using Store.Api.Backups;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
@@ -94,7 +94,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
         // A connection is attributed to the user that last authenticated on it, so each user gets its own channel.
         using var agentChannel = GrpcChannel.ForAddress(store.Process.ClientUrl);
         using var aliceChannel = GrpcChannel.ForAddress(store.Process.ClientUrl);
-        var agent = new Backup.BackupClient(agentChannel);
+        var agent = new Protocol.Backup.Backup.BackupClient(agentChannel);
         List<Task<long>> queries = [NextAsync(), NextAsync()];
         for (var i = 0; i < 10; i++)
             _ = QueryAsync(_ =>
@@ -121,7 +121,7 @@ public sealed class RogueAgentTests : IAsyncLifetime
     [Fact]
     public async Task An_agent_receives_no_queries_after_its_role_is_revoked()
     {
-        var agent = new Backup.BackupClient(store.Channel);
+        var agent = new Protocol.Backup.Backup.BackupClient(store.Channel);
         using var one = agent.ServeQueries(store.Bob, cancellationToken: Token);
         using var other = agent.ServeQueries(store.Bob, cancellationToken: Token);
         Task<bool>[] queries = [one.ResponseStream.MoveNext(Token), other.ResponseStream.MoveNext(Token)];
@@ -183,7 +183,10 @@ public sealed class RogueAgentTests : IAsyncLifetime
 
     async Task RespondAsync(AgentResponse response)
     {
-        var agent = new Backup.BackupClient(store.Channel).ServeQueries(store.Bob, cancellationToken: Token);
+        var agent = new Protocol.Backup.Backup.BackupClient(store.Channel).ServeQueries(
+            store.Bob,
+            cancellationToken: Token
+        );
         Assert.True(await agent.ResponseStream.MoveNext(Token));
         await agent.RequestStream.WriteAsync(response, Token);
         await agent.RequestStream.CompleteAsync();

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.LocalConsole;
 using Store.Cli.Suggestions;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Cli.Connections;
 using Store.Cli.Suggestions;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.History;
 using Xunit;

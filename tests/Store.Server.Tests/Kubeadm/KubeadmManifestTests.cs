@@ -1,5 +1,5 @@
-using Store.Commands.Kubeadm;
-using Store.Commands.Migrate;
+using Store.Kubeadm;
+using Store.Migrate;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Xunit;

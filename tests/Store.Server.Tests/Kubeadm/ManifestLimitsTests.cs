@@ -1,4 +1,4 @@
-using Store.Commands.Kubeadm;
+using Store.Kubeadm;
 using Store.Node.Memory;
 using Xunit;
 

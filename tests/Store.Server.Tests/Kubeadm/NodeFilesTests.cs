@@ -1,5 +1,5 @@
-using Store.Commands.Kubeadm;
-using Store.Commands.Migrate;
+using Store.Kubeadm;
+using Store.Migrate;
 using Store.Storage.Files;
 using Xunit;
 

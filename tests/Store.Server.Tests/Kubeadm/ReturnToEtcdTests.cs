@@ -1,9 +1,9 @@
 using Google.Protobuf;
-using Store.Commands.Kubeadm;
+using Store.Kubeadm;
 using Store.Node.Bootstrap;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
-using SnapshotRequest = Store.Commands.Kubeadm.SnapshotRequest;
+using SnapshotRequest = Store.Kubeadm.SnapshotRequest;
 
 namespace Store.Server.Tests;
 

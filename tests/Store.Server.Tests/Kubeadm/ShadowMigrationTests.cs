@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Store.Cli.Connections;
 using Store.Cli.Options;
 using Store.Client;
-using Store.Commands.Migrate;
+using Store.Migrate;
 using Store.Protocol;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
@@ -133,7 +133,10 @@ public sealed class ShadowMigrationTests
 
     static async Task<ClusterResponse> IdentityAsync(MemberProcess member)
     {
-        var cluster = await new Backup.BackupClient(member.Channel).ClusterAsync(new(), cancellationToken: Token);
+        var cluster = await new Protocol.Backup.Backup.BackupClient(member.Channel).ClusterAsync(
+            new(),
+            cancellationToken: Token
+        );
         // The role is not part of the identity.
         cluster.Recoveries.IsStandby = false;
         return cluster;

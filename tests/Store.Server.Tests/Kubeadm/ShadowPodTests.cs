@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Store.Commands.Kubeadm;
 using Store.Config;
+using Store.Kubeadm;
 using Store.Protocol;
 using Store.Protocol.Replication;
 using Xunit;

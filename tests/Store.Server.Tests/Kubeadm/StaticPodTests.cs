@@ -1,4 +1,4 @@
-using Store.Commands.Kubeadm;
+using Store.Kubeadm;
 using Xunit;
 using static Store.Server.Tests.KubeadmSamples;
 

@@ -5,7 +5,7 @@ using Store.Node;
 using Store.Node.Bootstrap;
 using Store.Raft.Hosting;
 using Store.State.EtcdFormat;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Xunit;
 using static Store.Server.Tests.NodeCluster;
 

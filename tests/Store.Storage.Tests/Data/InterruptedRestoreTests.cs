@@ -1,7 +1,7 @@
 using Store.Protocol;
 using Store.State.EtcdFormat;
 using Store.Storage.Data;
-using Store.Storage.Restore;
+using Store.Storage.Import;
 using Xunit;
 
 namespace Store.Storage.Tests;

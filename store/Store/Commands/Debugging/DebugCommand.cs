@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Store.Net.Listeners;
 using Store.Protocol;
+using Store.Repair;
 
 namespace Store.Commands.Debugging;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Store.Backup.Commands;
 using Store.Cli.Connections;
-using Store.Commands.Snapshots;
 using static Store.Cli.Options.CommandOptions;
 
 namespace Store.Commands.Etcdctl;

@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Store.Backup.Commands;
 using Store.Cli.Options;
-using Store.Commands.Snapshots;
 
 namespace Store.Commands.Etcdctl;
 

@@ -1,0 +1,51 @@
+using Store.Backup.Format;
+
+namespace Store.Backup.Catalog;
+
+/// <summary>The result of reading a <see cref="BackupCatalog"/>.</summary>
+/// <param name="Backups">The usable backups of all clusters that were read.</param>
+/// <param name="Unusable">
+/// The errors of unusable manifests. The corresponding backups are not included in the <paramref name="Backups"/> list.
+/// </param>
+public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyList<BackupException> Unusable)
+{
+    public const int MaxReportedProblems = 10,
+        MaxReportedLength = 400;
+
+    /// <summary>The backups that have a damaged part. Each has an error in <see cref="Unusable"/>.</summary>
+    public IReadOnlyList<Manifest> Damaged { get; init; } = [];
+
+    /// <summary>The usable and the damaged backups.</summary>
+    public IEnumerable<Manifest> All => Backups.Concat(Damaged);
+
+    /// <summary>
+    /// Selects backups. An error remains if its manifest cannot be read, and so may belong to any of them.
+    /// </summary>
+    public CatalogContent Where(Func<Manifest, bool> predicate)
+    {
+        var omitted = Damaged.Where(backup => !predicate(backup)).Select(BackupName.ForManifest).ToHashSet();
+        return new(
+            [.. Backups.Where(predicate)],
+            [.. Unusable.Where(error => !omitted.Contains(error.ManifestName ?? ""))]
+        )
+        {
+            Damaged = [.. Damaged.Where(predicate)],
+        };
+    }
+
+    /// <summary>
+    /// A summary of the unusable manifests for logs and status reports. It contains the first few errors and the number
+    /// of remaining errors. The size is limited because anyone with write access to the backup location can create any
+    /// number of manifests with long names.
+    /// </summary>
+    public IReadOnlyList<string> UnusableSummary =>
+        [
+            .. Unusable
+                .Take(MaxReportedProblems)
+                .Select(problem => problem.Message)
+                .Select(reason => reason.Length <= MaxReportedLength ? reason : reason[..MaxReportedLength] + "..."),
+            .. Unusable.Count <= MaxReportedProblems
+                ? []
+                : new[] { $"and {Unusable.Count - MaxReportedProblems} more" },
+        ];
+}

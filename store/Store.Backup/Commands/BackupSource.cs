@@ -1,0 +1,236 @@
+using System.CommandLine;
+using Store.Backup.Catalog;
+using Store.Backup.Format;
+using Store.Backup.Restore;
+using Store.Backup.Scratch;
+using Store.Backup.Targets;
+using Store.Cli.Invocations;
+using Store.Cli.Options;
+using Store.Protocol;
+using Store.State.EtcdFormat;
+using static Store.Cli.Options.CommandOptions;
+
+namespace Store.Backup.Commands;
+
+/// <summary>
+/// Implements the --location flag of <c>store snapshot restore</c> and <c>export</c>, which reads the agent's backups.
+/// </summary>
+sealed class BackupSource(ParseResult parsed, LocationOptions location, RecoveryTarget target)
+{
+    /// <summary>The operator uses the variable, because earlier versions reject the flag.</summary>
+    const string AsOfVariable = "STORE_RESTORE_AS_OF";
+
+    static readonly Option<string> Location = Vocabulary.Location("Restore from the agent's backups at this location."),
+        At = Vocabulary.At(
+            "Point in time to restore: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z). Defaults to"
+                + " the latest recovery point. Requires --location."
+        ),
+        AsOf = AsOfOption(),
+        Cluster = Value(
+            "--backup-set",
+            "ID",
+            "Backup set to restore if the location has backups of several clusters or clones. Requires --location."
+        ),
+        ClusterName = Value(
+            "--cluster-name",
+            "NAME",
+            "Restore the latest backup set whose agents had this --cluster-name. Requires --location."
+        ),
+        Existing = Value(
+            "--existing-backups",
+            "ACTION",
+            "Do nothing if the location has no backups, so that the member starts empty. Otherwise, 'restore' them"
+                + " or 'fail'. Requires --location."
+        ),
+        EncryptionKey = Value(
+            "--encryption-key-file",
+            "FILE",
+            "File with the agent's encryption key, or with the private key if the agent uses a public key. Requires"
+                + " --location."
+        );
+
+    static readonly Option<bool> DryRun = Switch(
+        "--dry-run",
+        "Download and decrypt the backups for the recovery point without restoring them. If --scratch-dir exists,"
+            + " also check that the member can hold the data. Requires --location."
+    );
+
+    /// <summary>The options that select and decrypt a recovery point.</summary>
+    public static readonly IReadOnlyList<Option> Selection = [Location, At, AsOf, Cluster, ClusterName, EncryptionKey];
+
+    public static readonly IReadOnlyList<Option> Options = [.. Selection, Existing, DryRun];
+
+    /// <summary>Returns the backup source that the options specify, or <c>null</c> if --location is not set.</summary>
+    /// <exception cref="ConfigurationException">The options conflict.</exception>
+    public static BackupSource? FromOptions(ParseResult parsed)
+    {
+        if (parsed.GetValue(Location) is not { } location)
+            return Options.FirstOrDefault(parsed.IsSpecified) is { } unexpected
+                ? throw new ConfigurationException($"{unexpected.Name} requires --location")
+                : null;
+        if (parsed.GetValue(SnapshotFile.Source) is not null)
+            throw new ConfigurationException("specify either a snapshot file or --location, not both");
+        if (SnapshotFile.DownloadOptions.FirstOrDefault(parsed.IsSpecified) is { } downloadOption)
+            throw new ConfigurationException(
+                $"{downloadOption.Name} applies only to a snapshot URL and cannot be used with --location"
+            );
+        if (parsed.IsSpecified(Cluster) && parsed.IsSpecified(ClusterName))
+            throw new ConfigurationException($"specify either {Cluster.Name} or {ClusterName.Name}, not both");
+        if (parsed.GetValue(Existing) is not (null or "restore" or "fail"))
+            throw new ConfigurationException($"{Existing.Name} must be restore or fail");
+        var target = WithAsOf(TargetOf(parsed), parsed);
+        // A wrong time zone is the likely cause, and the latest state includes what the user wants to undo.
+        if (target is RecoveryTarget.Time(var time) && time > DateTimeOffset.UtcNow.AddMinutes(1))
+            parsed.InvocationConfiguration.Error.WriteLine(
+                $"warning: {At.Name} is in the future, so it selects the latest state; the current time is"
+                    + $" {DateTime.UtcNow:s}Z"
+            );
+        return new(parsed, ObjectStoreOptions.Read(parsed, Location.Name, location), target);
+    }
+
+    /// <summary>Whether the command only checks for existing backups, and never changes the data directory.</summary>
+    public bool IsCheckOnly => parsed.GetValue(Existing) == "fail";
+
+    public bool IsDryRun => parsed.GetValue(DryRun);
+
+    /// <summary>Selects and reads the backups for the recovery target, and returns the result as text.</summary>
+    public async Task<string> CheckAsync()
+    {
+        var key = ReadKey();
+        using var opened = location.Open();
+        var plan = Plan(await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None));
+        await new BackupReader(opened, key).CheckAsync(plan, CancellationToken.None);
+        return $"revision {plan.Until} of backup set {plan.BackupSet} can be restored";
+    }
+
+    /// <summary>Returns whether --existing-backups lets the member start empty.</summary>
+    /// <exception cref="BackupException">The location cannot be listed, or must not have backups.</exception>
+    public async Task<bool> AllowsEmptyStartAsync()
+    {
+        if (!parsed.IsSpecified(Existing))
+            return false;
+        using var opened = location.Open();
+        var exist = await BackupSet.AnyAsync(opened, CancellationToken.None);
+        if (exist && IsCheckOnly)
+            throw new BackupException(BackupFailure.Misconfigured, $"{opened.Location} already contains backups");
+        return !exist;
+    }
+
+    /// <summary>Selects and unpacks the backups for the recovery target, and restores them.</summary>
+    /// <param name="optionsFor">Returns the options, given all backups at the location.</param>
+    /// <param name="createDirectory">Creates the data directory from the buckets of a backend.</param>
+    public async Task<(RestoredState Restored, RecoveryPlan Plan)> RestoreAsync(
+        string dataDirectory,
+        Func<CatalogContent, RestoreOptions> optionsFor,
+        Func<Func<string, IEnumerable<BackendPair>>, RestoreOptions, RestoredState> createDirectory
+    )
+    {
+        var key = ReadKey();
+        using var opened = location.Open();
+        var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
+        var plan = Plan(content);
+        using var scratch = new RestoreScratch(parsed, dataDirectory);
+        RestoreSpace.Require(dataDirectory, scratch.DirectoryPath, plan.Chain.Sum(backup => backup.PlainBytes));
+        using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.DirectoryPath));
+        var backend = unpacked.Backend;
+        var options = optionsFor(content) with { FormerLeases = backend.FormerLeases };
+        return (createDirectory(backend.Read, options), plan);
+    }
+
+    BackupKey? ReadKey() => parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
+
+    RecoveryPlan Plan(CatalogContent content) =>
+        parsed.GetValue(ClusterName) is { } name
+            ? RecoveryPlanner.FindByName(content, name, target)
+            : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+
+    /// <summary>
+    /// Unpacks the backups, which detects corruption before any data is restored. If a backup is corrupt, the error
+    /// suggests an earlier recovery point.
+    /// </summary>
+    static async Task<UnpackedBackups> UnpackAsync(
+        RecoveryPlan plan,
+        CatalogContent content,
+        BackupReader reader,
+        ScratchSpace scratch
+    )
+    {
+        try
+        {
+            return await UnpackedBackups.OpenAsync(plan, reader, scratch, CancellationToken.None);
+        }
+        catch (BackupException e) when (e.BackupId is { } damaged)
+        {
+            var cluster = BackupSet
+                .FindAll(content)
+                .First(set => set.Id == plan.BackupSet && set.Backups.Contains(plan.Chain[0]))
+                .Backups;
+            var fallback = await FallbackPlan.FindAsync(
+                plan,
+                damaged,
+                cluster,
+                reader,
+                scratch,
+                CancellationToken.None
+            );
+            var name = cluster.Count == content.Backups.Count ? null : plan.BackupSet;
+            throw new BackupException(e.Failure, e.Message + DescribeFallback(fallback, name), e);
+        }
+    }
+
+    /// <summary>Describes the fallback recovery point, including options that the user can copy verbatim.</summary>
+    /// <param name="cluster">
+    /// The cluster to select, or <c>null</c> if the location contains backups of only one cluster.
+    /// </param>
+    static string DescribeFallback(RecoveryPlan? fallback, string? cluster)
+    {
+        if (fallback is null)
+            return "; no earlier recovery point is available";
+        var state = fallback.State;
+        // A revision is ambiguous if the location contains backups of several clusters.
+        var clusterOption = cluster is null ? "" : $" --backup-set {cluster}";
+        return $"; the latest intact recovery point is {(fallback.Until == state.Revision ? "at" : "before")}"
+            + $" {state.Time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: restore it with {fallback.PointFlags}"
+            + clusterOption;
+    }
+
+    static RecoveryTarget WithAsOf(RecoveryTarget target, ParseResult parsed)
+    {
+        if (target is not RecoveryTarget.Revision revision)
+            return parsed.IsSpecified(AsOf)
+                ? throw new ConfigurationException($"{AsOf.Name} requires a revision in {At.Name}")
+                : target;
+        return UserInput.ReadPointInTime(parsed, AsOf) switch
+        {
+            null => target,
+            { HasTimeMs: true } point => revision with { AsOf = DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs) },
+            _ => throw new ConfigurationException($"{AsOf.Name} must be a time, such as 2026-11-27T20:34:00Z"),
+        };
+    }
+
+    static Option<string> AsOfOption()
+    {
+        var option = Value(
+            "--as-of",
+            "TIME",
+            "With a revision in --at, restore the last leases, users and roles that it had by this time, instead of"
+                + $" its first ones. Defaults to {AsOfVariable}. Requires --location."
+        );
+        if (Environment.GetEnvironmentVariable(AsOfVariable) is { Length: > 0 } time)
+            option.DefaultValueFactory = _ => time;
+        return option;
+    }
+
+    static RecoveryTarget TargetOf(ParseResult parsed) =>
+        UserInput.ReadPointInTime(parsed, At) switch
+        {
+            null => new RecoveryTarget.Latest(),
+            { HasRevision: true } point => new RecoveryTarget.Revision(point.Revision),
+            { HasTimeMs: true } point => new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs)),
+            var point => new RecoveryTarget.Time(
+                DateTimeOffset.FromUnixTimeMilliseconds(
+                    Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - point.AgeMs)
+                )
+            ),
+        };
+}

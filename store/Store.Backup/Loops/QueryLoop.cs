@@ -1,0 +1,145 @@
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Store.Backup.Catalog;
+using Store.Backup.Format;
+using Store.Backup.Monitoring;
+using Store.Backup.Queries;
+using Store.Protocol.Backup;
+using Store.State.EtcdFormat;
+using Store.Storage;
+
+namespace Store.Backup.Loops;
+
+/// <summary>
+/// Serves the member's queries about backups and compacted revisions (`Backup.ServeQueries`). The agent opens the
+/// stream, so it needs no additional port or credentials.
+/// </summary>
+sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider time, ILogger logger)
+{
+    /// <summary>
+    /// The number of queries that are served concurrently. A diff between two compacted revisions reads both at once.
+    /// </summary>
+    const int ConcurrentQueries = 2;
+
+    static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    public Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAll(Enumerable.Range(0, ConcurrentQueries).Select(_ => ServeAsync(stopping)));
+
+    async Task ServeAsync(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            var wait = TimeSpan.Zero;
+            try
+            {
+                await services.Member.Connection.InvokeAsync(
+                    (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
+                    stopping
+                );
+            }
+            catch (Exception)
+            {
+                // The member is unreachable or has canceled the query. Backups must continue in any case.
+                wait = RetryInterval;
+            }
+            await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Waits for one query and serves it.</summary>
+    /// <returns><c>false</c> if the member closed the call without sending a query.</returns>
+    async Task<bool> ServeOneAsync(
+        Protocol.Backup.Backup.BackupClient member,
+        Metadata headers,
+        CancellationToken stopping
+    )
+    {
+        using var call = member.ServeQueries(headers, cancellationToken: stopping);
+        if (!await call.ResponseStream.MoveNext(stopping))
+            return false;
+        var query = call.ResponseStream.Current;
+        using var boost = LowPriority.Boost();
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        // The member closes the call when it has received the full response or no longer needs it.
+        var end = call
+            .ResponseStream.MoveNext(stopping)
+            .ContinueWith(_ => canceled.CancelAsync(), TaskScheduler.Default)
+            .Unwrap();
+        try
+        {
+            await RespondAsync(query, call.RequestStream, canceled.Token);
+        }
+        catch (Exception e) when (!canceled.IsCancellationRequested)
+        {
+            var reason = e is StorageException or BackendFormatException or IOException
+                ? e.Message
+                : BackupException.From(e).Message;
+            AgentLog.QueryFailed(logger, reason);
+            await call.RequestStream.WriteAsync(new() { Error = reason, Failure = FailureOf(e) }, canceled.Token);
+        }
+        await call.RequestStream.CompleteAsync();
+        await end;
+        return true;
+    }
+
+    static QueryFailure FailureOf(Exception e) =>
+        BackupException.From(e) switch
+        {
+            { Failure: BackupFailure.Unreachable or BackupFailure.Member } => QueryFailure.Transient,
+            { Failure: BackupFailure.NotRecoverable or BackupFailure.Damaged } => QueryFailure.Lost,
+            _ => QueryFailure.Unreadable,
+        };
+
+    async Task RespondAsync(
+        AgentQuery query,
+        IClientStreamWriter<AgentResponse> responses,
+        CancellationToken cancellationToken
+    )
+    {
+        if (query.QueryCase == AgentQuery.QueryOneofCase.Backups)
+        {
+            var status = state.Status;
+            var verification = await services.VerificationStore.LastAsync(status, cancellationToken);
+            await responses.WriteAsync(
+                new() { Backups = BackupsResponseMapper.Map(status, verification) },
+                cancellationToken
+            );
+            return;
+        }
+
+        var member = await services.Member.StatusAsync(cancellationToken);
+        var history = new RestoredHistoryReader(
+            await OpenAsync(member.DirectoryPath, cancellationToken),
+            member.Origin,
+            () => OpenFormerAsync(member.Origin!, cancellationToken)
+        );
+        var pieces = query.QueryCase switch
+        {
+            AgentQuery.QueryOneofCase.Content => history.ContentAsync(query.Content, cancellationToken),
+            AgentQuery.QueryOneofCase.Changes => history.ChangesAsync(query.Changes, cancellationToken),
+            _ => throw new BackupException(BackupFailure.Misconfigured, "the backup agent does not support this query"),
+        };
+        await foreach (var piece in pieces)
+            await responses.WriteAsync(piece, cancellationToken);
+    }
+
+    async Task<BackupHistoryReader> OpenAsync(string directory, CancellationToken cancellationToken) =>
+        Open(services.Lineages.In(directory).Past(await services.Catalog.ReadAsync(directory, cancellationToken)));
+
+    BackupHistoryReader Open(CatalogContent content) => new(content, services.Reader, services.Scratch);
+
+    /// <summary>
+    /// A restore also changes the cluster ID, so the directory of the former backup set must be searched. Of several
+    /// clones, only one may have the restored revision.
+    /// </summary>
+    async Task<BackupHistoryReader?> OpenFormerAsync(RestoreOrigin origin, CancellationToken cancellationToken)
+    {
+        var all = await services.Catalog.ReadAsync("", cancellationToken);
+        var id = BackupName.FormatId(origin.Incarnation);
+        var sets = BackupSet
+            .FindAll(all)
+            .Where(set => set.Incarnation == id && (!set.HasClone || Open(set.Content).CanRead(origin.SharedRevision)));
+        return sets.ToList() is [var former] ? Open(former.Content) : null;
+    }
+}

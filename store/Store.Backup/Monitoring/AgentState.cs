@@ -1,0 +1,142 @@
+using Store.Backup.Backups;
+using Store.Backup.Catalog;
+using Store.Backup.Format;
+using Store.Backup.Members;
+using Store.Backup.Verification;
+
+namespace Store.Backup.Monitoring;
+
+/// <summary>
+/// The agent's status. The agent's loops update the status, and the metrics and HTTP endpoints report it.
+/// </summary>
+sealed class AgentState
+{
+    public const int MaxOlderWindows = 100;
+
+    /// <summary>Serializes updates. Readers need no lock, because the values are immutable.</summary>
+    readonly Lock gate = new();
+    volatile AgentStatus status = new();
+    volatile FullBackupRequest? fullBackupRequest;
+    volatile int unusable;
+    volatile string? backupToVerify;
+
+    public AgentStatus Status => status;
+
+    /// <summary>The number of listed backups that cannot be used.</summary>
+    public int Unusable => unusable;
+
+    /// <summary>The last request for a full backup, if any.</summary>
+    public FullBackupRequest? FullBackupRequest => fullBackupRequest;
+
+    /// <summary>The ID of the full backup for which a restore verification was last requested, if any.</summary>
+    public string? BackupToVerify
+    {
+        get => backupToVerify;
+        set => backupToVerify = value;
+    }
+
+    /// <summary>Resets the status, because information about a previous location or key no longer applies.</summary>
+    public void Reset(string location, string? publicKey, string? keyId)
+    {
+        lock (gate)
+            status = new()
+            {
+                Location = location,
+                PublicKey = publicKey,
+                KeyId = keyId,
+                LastFailure = status.LastFailure,
+            };
+    }
+
+    /// <param name="listed">All backups in the member's directory, of which only those in its lineage count.</param>
+    public void Observe(MemberStatus member, CatalogContent listed, Lineage lineage, DateTimeOffset now)
+    {
+        var content = lineage.Past(listed);
+        var clones = BackupSet.FindAll(listed).Where(set => set.HasClone).ToList();
+        var own = clones.Find(set => lineage.History is { } history && set.Matches(Histories.SetIdOf(history)));
+        var newest = RecoveryPlan.Newest(content.Backups);
+        var end = newest?.Chain[^1];
+        // If nothing was written since the last backup, that backup still represents the member's state.
+        var backedUp =
+            end is null ? default(DateTimeOffset?)
+            : member.HasLeader && !NextBackup.HasChanged(member, end) ? now
+            : end.Time < now ? end.Time
+            : now;
+        // The state of a standby also stops changing when it has lost its source.
+        var to =
+            end?.Points[^1] is { LagMs: not null } point && point.CompleteTime < now ? point.CompleteTime : backedUp;
+        var windows = RecoveryWindow.FindAll(BackupTimeline.WithCorrectedTimes(content.Backups, now));
+        var ambiguous = AmbiguousPeriod.FindAll(content.Backups, now);
+        lock (gate)
+        {
+            status = status with
+            {
+                ClusterId = member.ClusterId,
+                Directory = member.DirectoryPath,
+                BackupSet = clones is [] ? member.Incarnation : own?.Id,
+                Clones = [.. clones.Select(set => set.Id).Where(id => id != own?.Id).Order(StringComparer.Ordinal)],
+                // The start is rounded up to a second, so it can follow the end of a new window.
+                RecoverableFrom = windows is [.., var last] ? (to < last.From ? to : last.From) : null,
+                Older = [.. windows.SkipLast(1).TakeLast(MaxOlderWindows)],
+                Holes = [.. RecoveryHole.FindAll(windows).TakeLast(MaxOlderWindows)],
+                RecoverableTo = to,
+                Ambiguous = ambiguous,
+                RecoverableRevision = newest?.Until ?? 0,
+                FullBackups = content.Backups.Count(backup => backup.IsFull),
+                IncrementalBackups = content.Backups.Count(backup => !backup.IsFull),
+                LastFull = NextBackup.NewestFull(content.Backups) is { } full ? BackupSummary.Of(full) : null,
+                LastIncremental = NewestIncremental(content),
+                Unusable = content.UnusableSummary,
+                LastFailure = status.LastFailure?.At is { } at && to < at && at < backedUp ? null : status.LastFailure,
+            };
+            unusable = content.Unusable.Count;
+        }
+    }
+
+    /// <summary>
+    /// Requests a full backup that is newer than a given backup. Repeating a request has no additional effect.
+    /// </summary>
+    /// <param name="after">See <see cref="FullBackupRequest.After"/>.</param>
+    public void RequestFull(string after, DateTimeOffset now)
+    {
+        lock (gate)
+            if (fullBackupRequest?.After != after || now < fullBackupRequest.Since)
+                fullBackupRequest = new(after, now);
+    }
+
+    public void SetRank(int? rank)
+    {
+        lock (gate)
+            status = status with { Active = rank == 0 };
+    }
+
+    /// <summary>
+    /// Records a completed backup. The recovery window is not updated until the next listing, because the new backup
+    /// may depend on a backup that is still in progress, or may be older than the existing backups.
+    /// </summary>
+    public void RecordBackup(Manifest backup, TimeSpan duration)
+    {
+        AgentMetrics.RecordBackup(backup, duration);
+        var summary = BackupSummary.Of(backup);
+        lock (gate)
+            status = backup.IsFull ? status with { LastFull = summary } : status with { LastIncremental = summary };
+    }
+
+    public void RecordFailure(BackupException failure, DateTimeOffset now)
+    {
+        AgentMetrics.Failures.Add(1, new KeyValuePair<string, object?>("reason", failure.Failure.ToString()));
+        lock (gate)
+            status = status with { LastFailure = new(now, failure.Failure.ToString(), failure.Message) };
+    }
+
+    public void SetVerification(VerificationResult result)
+    {
+        lock (gate)
+            status = status with { LastVerification = result };
+    }
+
+    static BackupSummary? NewestIncremental(CatalogContent content) =>
+        content.Backups.Where(backup => !backup.IsFull).MaxBy(backup => (backup.To, backup.AppliedIndex)) is { } last
+            ? BackupSummary.Of(last)
+            : null;
+}

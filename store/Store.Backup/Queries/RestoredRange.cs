@@ -1,0 +1,121 @@
+using Google.Protobuf;
+using Store.Backup.Catalog;
+using Store.Backup.Restore;
+using Store.Backup.Scratch;
+using Store.Protocol.History;
+using Store.State.EtcdFormat;
+using Store.State.History;
+using Store.State.StateMachines;
+using Store.State.Views;
+using Store.Storage.Engine;
+
+namespace Store.Backup.Queries;
+
+/// <summary>
+/// A key range that is restored from backups into scratch space and can be queried like a member's history. Disposing
+/// it deletes the files.
+/// </summary>
+sealed class RestoredRange : IDisposable
+{
+    readonly string directory;
+    readonly IDisposable space;
+    readonly RocksEngine engine;
+    readonly PinnedView view;
+
+    RestoredRange(
+        string directory,
+        IDisposable space,
+        RocksEngine engine,
+        RecoveryPlan plan,
+        ByteString key,
+        ByteString rangeEnd
+    )
+    {
+        this.directory = directory;
+        this.space = space;
+        this.engine = engine;
+        view = StateMachine.Open(engine, new()).View.Pin();
+        History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds())
+        {
+            Scope = HistoryScope.Retained(view.View, key, rangeEnd),
+        };
+        BackupId = plan.Chain[^1].Id;
+    }
+
+    public HistoryReader History { get; }
+
+    /// <summary>The ID of the last backup in the chain.</summary>
+    string BackupId { get; }
+
+    /// <summary>Restores a key range from the backups of a plan.</summary>
+    /// <param name="key">
+    /// The start of the range. This argument and <paramref name="rangeEnd"/> have the same meaning as in etcd's
+    /// RangeRequest.
+    /// </param>
+    public static async Task<RestoredRange> OpenAsync(
+        RecoveryPlan plan,
+        ByteString key,
+        ByteString rangeEnd,
+        BackupReader reader,
+        ScratchSpace scratch,
+        CancellationToken cancellationToken
+    )
+    {
+        var directory = scratch.PathOf($"restore-{Guid.NewGuid():N}");
+        using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
+        var space = scratch.Reserve(plan.Chain.Sum(backup => backup.PlainBytes));
+        RocksEngine? engine = null;
+        try
+        {
+            engine = RocksEngine.Open(directory, new());
+            var backend = unpacked.History;
+            StateRestore.Run(
+                BackendRange.Filter(
+                    bucket => backend.Read(bucket).Select(pair => ThrowIfCanceled(pair, cancellationToken)),
+                    key,
+                    rangeEnd
+                ),
+                new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases, IsPartial = true },
+                engine
+            );
+            return new(directory, space, engine, plan, key, rangeEnd);
+        }
+        catch
+        {
+            engine?.Dispose();
+            Remove(directory, space);
+            throw;
+        }
+    }
+
+    /// <summary>Records this backup as the source of a resolved revision, and returns the revision.</summary>
+    public ResolvedRevision WithSource(ResolvedRevision resolved)
+    {
+        resolved.Source = Source.Backup;
+        resolved.Backup = BackupId;
+        return resolved;
+    }
+
+    public void Dispose()
+    {
+        view.Dispose();
+        engine.Dispose();
+        Remove(directory, space);
+    }
+
+    /// <summary>
+    /// Checks for cancellation on each row, because the client may disconnect before the restore finishes.
+    /// </summary>
+    static BackendPair ThrowIfCanceled(BackendPair pair, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return pair;
+    }
+
+    static void Remove(string directory, IDisposable space)
+    {
+        if (Directory.Exists(directory))
+            Directory.Delete(directory, recursive: true);
+        space.Dispose();
+    }
+}

@@ -1,0 +1,60 @@
+using Store.Backup.Catalog;
+using Store.Backup.Format;
+using Store.Backup.Scratch;
+
+namespace Store.Backup.Restore;
+
+/// <summary>
+/// Finds an older recovery point to restore when a backup is damaged. It reads the candidate backups, so that it never
+/// suggests another damaged backup.
+/// </summary>
+public static class FallbackPlan
+{
+    /// <summary>Finds the latest recovery point that does not depend on a damaged backup.</summary>
+    /// <param name="failed">The failed plan, whose chain was read successfully up to the damaged backup.</param>
+    /// <param name="backups">All backups of the same cluster.</param>
+    /// <param name="scratch">Scratch space for one unpacked backup at a time.</param>
+    /// <returns>The plan for the latest earlier recovery point, or <c>null</c> if none can be restored.</returns>
+    public static async Task<RecoveryPlan?> FindAsync(
+        RecoveryPlan failed,
+        string damagedId,
+        IReadOnlyCollection<Manifest> backups,
+        BackupReader reader,
+        ScratchSpace scratch,
+        CancellationToken cancellationToken
+    )
+    {
+        var damaged = backups.Where(backup => backup.Id == damagedId).ToList();
+        var intact = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
+        while (failed.FindFallback(damaged, backups) is { } other)
+        {
+            try
+            {
+                foreach (var backup in other.Chain.Except(intact).ToList())
+                {
+                    using var read = await UnpackedBackups.OpenAsync(
+                        other with
+                        {
+                            Chain = [backup],
+                        },
+                        reader,
+                        scratch,
+                        cancellationToken
+                    );
+                    intact.Add(backup);
+                }
+                return other;
+            }
+            catch (BackupException e) when (e.BackupId is { } id)
+            {
+                damaged.AddRange(backups.Where(backup => backup.Id == id));
+            }
+            catch (BackupException)
+            {
+                // The backup is currently unreadable, so its integrity cannot be checked until it is restored.
+                return other;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,70 @@
+using System.Net;
+using Store.Backup.Targets;
+using Store.Client;
+using Store.Tls;
+
+namespace Store.Backup.Restore;
+
+/// <summary>The settings for downloading a file from a URL.</summary>
+/// <param name="AuthorizationFile">
+/// The file that contains the value of the Authorization header, or <c>null</c> to send none.
+/// </param>
+/// <param name="CAFile">
+/// The PEM bundle of CAs that verify the server's certificate, or <c>null</c> to use the system trust store.
+/// </param>
+/// <param name="PublicHostsOnly">
+/// Whether to allow only public addresses, so that the user who specifies the URL cannot reach other pods, the node or
+/// the cloud metadata service.
+/// </param>
+public sealed record UrlOptions(string? AuthorizationFile, string? CAFile, bool PublicHostsOnly)
+{
+    internal ServerConnector CreateConnector(Uri url) =>
+        new(url, CAFile, "specify its CA with --http-cacert (snapshot.caSecretRef on Kubernetes)");
+
+    internal SocketsHttpHandler CreateHandler(ServerConnector connector)
+    {
+        var handler = connector.CreateHandler(TimeSpan.FromSeconds(10));
+        if (!PublicHostsOnly)
+            return handler;
+        // A proxy would resolve the host name itself and bypass the address check.
+        handler.UseProxy = false;
+        handler.ConnectCallback = ConnectAsync;
+        return handler;
+    }
+
+    internal HttpRequestMessage CreateRequest(Uri url)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Get, url);
+        if (
+            AuthorizationFile is { } file
+            && !request.Headers.TryAddWithoutValidation(
+                "Authorization",
+                CertificateFiles.Read(file, File.ReadAllText).Trim().ReplaceLineEndings("")
+            )
+        )
+            throw new BackupException(BackupFailure.Misconfigured, $"{file} does not contain a valid header value");
+        return request;
+    }
+
+    /// <summary>
+    /// Connects to the same addresses that were checked, because a second DNS lookup could return different ones.
+    /// </summary>
+    static async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        var host = context.DnsEndPoint.Host;
+        var port = context.DnsEndPoint.Port;
+        var addresses = (await Dns.GetHostAddressesAsync(host, cancellationToken))
+            .Where(PublicAddress.IsPublic)
+            .ToArray();
+        if (addresses.Length == 0)
+            throw new BackupException(
+                BackupFailure.Denied,
+                $"{host} has no public address, and only public addresses are allowed; copy the file to a volume or"
+                    + $" bucket, or allow the URL with the operator's --allowed-snapshot-urls flag"
+            );
+        return await SocketDialer.ConnectAsync(addresses, port, cancellationToken);
+    }
+}

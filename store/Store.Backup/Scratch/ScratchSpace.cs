@@ -1,0 +1,51 @@
+namespace Store.Backup.Scratch;
+
+/// <summary>
+/// The directory for temporary files, with a limit on their total size. An operation that would exceed the limit is
+/// rejected before it starts, because the kubelet evicts the whole pod, including the member, when a volume exceeds its
+/// size limit.
+/// </summary>
+/// <param name="maxBytes">The limit in bytes, or <c>null</c> for no limit other than the size of the disk.</param>
+public sealed class ScratchSpace(string directory, long? maxBytes = null)
+{
+    readonly Lock gate = new();
+    long reserved;
+
+    public string DirectoryPath => directory;
+
+    public string PathOf(string name) => Path.Combine(directory, name);
+
+    /// <summary>Reserves space until the result is disposed.</summary>
+    /// <exception cref="BackupException">The reservation would exceed the limit.</exception>
+    public IDisposable Reserve(long bytes)
+    {
+        lock (gate)
+        {
+            if (maxBytes is { } limit && bytes > limit - reserved)
+                throw new BackupException(
+                    BackupFailure.Full,
+                    $"{directory}: {MiB(bytes)} of scratch space is required, but only {MiB(limit - reserved)} of"
+                        + $" {MiB(limit)} is available; raise --scratch-limit (spec.backup.scratchSize) to four times"
+                        + $" the size of the database"
+                );
+            reserved += bytes;
+        }
+        return new Reservation(this, bytes);
+    }
+
+    internal static string MiB(long bytes) => $"{Math.Ceiling(bytes / 1048576.0):0} MiB";
+
+    sealed class Reservation(ScratchSpace space, long bytes) : IDisposable
+    {
+        long reservedBytes = bytes;
+
+        public void Dispose()
+        {
+            lock (space.gate)
+            {
+                space.reserved -= reservedBytes;
+                reservedBytes = 0;
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+using Store.Net.Certificates;
+using Store.Tls;
+
+namespace Store.Config;
+
+/// <summary>Contains the TLS settings for --discovery-endpoints. Paths that are not configured are empty.</summary>
+public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CAFile, bool InsecureSkipVerify)
+{
+    public static readonly DiscoveryTlsOptions None = new("", "", "", InsecureSkipVerify: false);
+
+    /// <summary>Creates an HTTP handler that connects to the endpoint with these settings.</summary>
+    /// <exception cref="Protocol.ConfigurationException">
+    /// A certificate or key file is unreadable or invalid.
+    /// </exception>
+    public SocketsHttpHandler CreateHandler(Uri endpoint)
+    {
+        var certificate = PemFile
+            .Read("--discovery-cert", CertFile)
+            ?.WithKey(PemFile.Read("--discovery-key", KeyFile)!);
+        var trusted = PemFile.Read("--discovery-cacert", CAFile)?.Certificates();
+        return new()
+        {
+            SslOptions = TlsClient.Options(certificate, trusted is null ? null : () => trusted, server =>
+                server.IsValid || InsecureSkipVerify
+            ),
+            // An HTTP proxy does not forward plaintext gRPC.
+            UseProxy = endpoint.Scheme == Uri.UriSchemeHttps,
+        };
+    }
+}

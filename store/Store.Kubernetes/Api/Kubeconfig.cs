@@ -1,0 +1,62 @@
+using k8s;
+using k8s.KubeConfigModels;
+using Store.Protocol;
+
+namespace Store.Kubernetes.Api;
+
+/// <summary>Finds and loads the user's Kubernetes credentials in the same order as kubectl.</summary>
+public static class Kubeconfig
+{
+    /// <summary>The last resort, so that commands need no flags on a kubeadm control plane node.</summary>
+    public const string KubeadmAdmin = "/etc/kubernetes/admin.conf";
+
+    /// <exception cref="ConfigurationException">No kubeconfig exists.</exception>
+    internal static KubernetesClientConfiguration Load(string? path, string? context)
+    {
+        var listed = Environment.GetEnvironmentVariable("KUBECONFIG") is { Length: > 0 } list ? list.Split(':') : null;
+        string[] files = path is not null
+            ? [path]
+            : [.. (listed ?? [KubernetesClientConfiguration.KubeConfigDefaultLocation]).Where(File.Exists)];
+        if (files.Length > 0)
+            return Load(files, context);
+        if (listed is not null)
+            throw new ConfigurationException($"KUBECONFIG names no existing file: {string.Join(':', listed)}");
+        if (context is null && KubernetesClientConfiguration.IsInCluster())
+            return KubernetesClientConfiguration.InClusterConfig();
+        return File.Exists(KubeadmAdmin)
+            ? Load([KubeadmAdmin], context)
+            : throw new ConfigurationException("no kubeconfig was found; specify one with --kubeconfig");
+    }
+
+    /// <summary>Merges files, which the library does only for the current context. The first entry wins.</summary>
+    static KubernetesClientConfiguration Load(string[] files, string? context)
+    {
+        var all = files.Select(Read).ToList();
+        var merged = new K8SConfiguration
+        {
+            FileName = all[0].FileName,
+            CurrentContext = all.Select(file => file.CurrentContext).FirstOrDefault(name => name is { Length: > 0 }),
+            Contexts = [.. all.SelectMany(file => file.Contexts ?? []).DistinctBy(entry => entry.Name)],
+            Clusters = [.. all.SelectMany(file => file.Clusters ?? []).DistinctBy(entry => entry.Name)],
+            Users = [.. all.SelectMany(file => file.Users ?? []).DistinctBy(entry => entry.Name)],
+        };
+        return KubernetesClientConfiguration.BuildConfigFromConfigObject(merged, context);
+    }
+
+    /// <summary>Reads a file, and resolves the paths in it against its own directory.</summary>
+    static K8SConfiguration Read(string path)
+    {
+        var file = KubernetesClientConfiguration.LoadKubeConfig(path);
+        foreach (var cluster in (file.Clusters ?? []).Select(entry => entry.ClusterEndpoint))
+            cluster?.CertificateAuthority = Resolve(cluster.CertificateAuthority);
+        foreach (var user in (file.Users ?? []).Select(entry => entry.UserCredentials))
+        {
+            user?.ClientCertificate = Resolve(user.ClientCertificate);
+            user?.ClientKey = Resolve(user.ClientKey);
+        }
+        return file;
+
+        string? Resolve(string? relative) =>
+            relative is { Length: > 0 } ? Path.GetFullPath(relative, Path.GetDirectoryName(file.FileName)!) : null;
+    }
+}

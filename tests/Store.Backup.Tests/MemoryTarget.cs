@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using Store.Backup.Targets;
+
+namespace Store.Backup.Tests;
+
+/// <summary>
+/// An in-memory backup target. Tests can copy or damage its objects, count its operations and simulate a process crash.
+/// </summary>
+sealed class MemoryTarget : IBackupTarget
+{
+    public MemoryTarget(MemoryTarget? copied = null) => Objects = new(copied?.Objects ?? [], StringComparer.Ordinal);
+
+    public ConcurrentDictionary<string, byte[]> Objects { get; }
+
+    /// <summary>The names of objects that are listed but cannot be read.</summary>
+    public HashSet<string> Lost { get; } = new(StringComparer.Ordinal);
+
+    public string Location => "memory";
+
+    public int Operations { get; private set; }
+
+    /// <summary>
+    /// The 1-based number of the operation at which the process crashes, or <c>null</c> for no crash.
+    /// </summary>
+    public int? CrashesAt { get; init; }
+
+    /// <summary>Whether the operation at <see cref="CrashesAt"/> completes before the crash.</summary>
+    public bool CrashesAfter { get; init; }
+
+    /// <summary>Runs when an object is about to be stored, like another agent during the upload.</summary>
+    public Action<string>? BeforePut { get; set; }
+
+    public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+        Run(() =>
+        {
+            BeforePut?.Invoke(name);
+            Objects[name] = content.ToArray();
+            return true;
+        });
+
+    public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
+        Run(() =>
+        {
+            BeforePut?.Invoke(name);
+            return Objects.TryAdd(name, content.ToArray());
+        });
+
+    public async Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
+    {
+        var content = await Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name));
+        return content?.Length > maxBytes ? throw IBackupTarget.TooLarge(Location, name, maxBytes) : content;
+    }
+
+    public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        Run<IReadOnlyList<StoredObject>>(() =>
+            [
+                .. Objects
+                    .Where(stored => stored.Key.StartsWith(prefix, StringComparison.Ordinal))
+                    .Select(stored => new StoredObject(stored.Key, stored.Value.Length, DateTimeOffset.UnixEpoch)),
+            ]
+        );
+
+    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
+        Run(() => Objects.TryRemove(name, out _));
+
+    public void Dispose() { }
+
+    Task<T> Run<T>(Func<T> operation)
+    {
+        Operations++;
+        if (Operations < CrashesAt || CrashesAt is null)
+            return Task.FromResult(operation());
+        if (Operations == CrashesAt && CrashesAfter)
+            operation();
+        return Task.FromException<T>(new SimulatedCrashException());
+    }
+
+    public sealed class SimulatedCrashException : Exception;
+}
