@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Kubernetes.Deletions;
 using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;

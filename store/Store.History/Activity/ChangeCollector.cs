@@ -1,4 +1,5 @@
 using System.Text;
+using Store.Kubernetes.Deletions;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.State.History;
