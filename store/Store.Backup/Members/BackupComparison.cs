@@ -12,18 +12,25 @@ static class BackupComparison
     public static Relation Compare(Manifest backup, CopyHeader? head, MemberStatus member)
     {
         var relation = CompareData(backup, head, member);
-        // Only a standby discards writes by design. Any other member may be a copy whose original still has them:
-        // neither a reverted disk nor --force-new-cluster shows that the original is gone.
-        return relation == Relation.Different && member.Recoveries is not { IsStandby: true }
-            ? Relation.Cloned
-            : relation;
+        return relation == Relation.Different && !MayHaveRejoined(member, backup) ? Relation.Cloned : relation;
     }
+
+    /// <summary>
+    /// Only a standby discards writes by design, when it rejoins a primary that has skipped past their revisions. Any
+    /// other member may be a copy whose original still has them: neither a reverted disk nor --force-new-cluster shows
+    /// that the original is gone.
+    /// </summary>
+    static bool MayHaveRejoined(MemberStatus member, Manifest backup) =>
+        member.Recoveries is { IsStandby: true } && !IsBehind(member, backup);
+
+    static bool IsBehind(MemberStatus member, Manifest backup) =>
+        member.Revision < backup.To || member.AppliedIndex < backup.AppliedIndex;
 
     static Relation CompareData(Manifest backup, CopyHeader? head, MemberStatus member)
     {
         var relation =
             head is { HasAfterChecksum: true } ? (ContinuesFrom(head, backup) ? Relation.Continued : Relation.Different)
-            : backup.To > member.Revision ? Relation.Different
+            : IsBehind(member, backup) ? Relation.Different
             : Relation.Earlier;
         if (backup.Recovery is not { } id || member.Recoveries is not { } recoveries || id == member.Recovery)
             return relation;

@@ -191,6 +191,20 @@ public sealed class CloneTests
         Assert.Equal(20, Assert.Single(BackupSet.FindAll(Content)).Revision);
     }
 
+    /// <summary>The member either lacks the backup's revision, or has removed it from its history.</summary>
+    [Theory]
+    [InlineData(14, 1_000, true)]
+    [InlineData(1_000, 14, true)]
+    [InlineData(1_000, 14, false)]
+    public void A_member_that_is_behind_a_backup_is_a_clone(long revision, ulong appliedIndex, bool isStandby)
+    {
+        var backup = Full(20) with { AppliedIndex = 20 };
+
+        var relation = BackupComparison.Compare(backup, head: null, Member(revision, appliedIndex, isStandby));
+
+        Assert.Equal(Relation.Cloned, relation);
+    }
+
     /// <summary>The member was recovered at revision 14, and has compacted its history since.</summary>
     [Theory]
     [InlineData(14, 0, false, nameof(Relation.Earlier))]
@@ -231,15 +245,20 @@ public sealed class CloneTests
             Task.FromResult(Has(side, backup) ? Relation.Continued : CompareAtFork(backup, isStandby))
         ).RunAsync();
 
-    /// <summary>Compares a backup with a member that has stayed at the fork and has never been forced.</summary>
-    static Relation CompareAtFork(Manifest backup, bool isStandby)
-    {
-        var member = new MemberStatus("", 1, 14, 14, HasLeader: true, IsLeader: true, IsLearner: false)
+    /// <summary>
+    /// Compares a backup with a member that has never been forced. It has stayed at the fork, or is a standby that has
+    /// rejoined a primary with other data.
+    /// </summary>
+    static Relation CompareAtFork(Manifest backup, bool isStandby) =>
+        isStandby
+            ? BackupComparison.Compare(backup, new() { AfterChecksum = Clone }, Member(1_000, 1_000, isStandby))
+            : BackupComparison.Compare(backup, head: null, Member(14, 14, isStandby));
+
+    static MemberStatus Member(long revision, ulong appliedIndex, bool isStandby) =>
+        new("", 1, revision, appliedIndex, HasLeader: true, IsLeader: true, IsLearner: false)
         {
             Recoveries = new() { IsStandby = isStandby },
         };
-        return BackupComparison.Compare(backup, head: null, member);
-    }
 
     async Task BackUpAsync(uint side, long revision, bool isStandby = false)
     {
