@@ -69,8 +69,9 @@ static class ConnectionErrors
                 $"TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}; check whether --cacert is"
                     + $" required"
             );
-        // With TLS 1.3, the client's handshake succeeds before the member checks the client certificate.
-        return scheme == "https" && causes.Exists(cause => cause is IOException or ObjectDisposedException)
+        // With TLS 1.3, the client's handshake succeeds before the member checks the client certificate. Which
+        // exception reports the closed connection depends on how far HTTP/2 has come by then.
+        return scheme == "https" && !causes.Exists(IsWithoutHttp2)
             ? Unreachable(
                 endpoints,
                 "the member closed the TLS connection",
@@ -80,6 +81,9 @@ static class ConnectionErrors
             )
             : Unreachable(endpoints, causes.LastOrDefault()?.Message ?? status.Detail);
     }
+
+    static bool IsWithoutHttp2(Exception cause) =>
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.VersionNegotiationError };
 
     /// <summary>
     /// Detects whether a port uses HTTP or HTTPS by sending a plaintext request. A TLS port usually sends a TLS alert
@@ -98,6 +102,10 @@ static class ConnectionErrors
             var response = new byte[512];
             await socket.ReceiveAsync(response, timeout.Token);
             return response.StartsWith("HTTP/"u8) && response.IndexOf("HTTPS server"u8) < 0 ? "http" : "https";
+        }
+        catch (SocketException exception) when (exception.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            return "https";
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)
         {
