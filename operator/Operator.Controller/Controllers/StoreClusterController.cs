@@ -15,7 +15,6 @@ using Operator.Core.Bootstrap;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Replication;
-using Operator.Core.Rollout;
 using Operator.Core.Status;
 using Operator.Core.Upgrade;
 
@@ -137,12 +136,8 @@ sealed partial class StoreClusterController(
     async Task<(Diagnosis, Plan)> PlanAsync(StoreCluster entity, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(entity);
-        var observed = await observer.ObserveAsync(entity, cancellation);
-        var view = observed.With(new RolloutObservation { IsAdmitted = rollouts.HasSlot(key) }) with
-        {
-            Operator = installation,
-            RejectedSteps = rejected.Recent(key, observed.ObservedAt),
-        };
+        var observed = await observer.ObserveAsync(entity, () => rollouts.HasSlot(key), cancellation);
+        var view = observed with { Operator = installation, RejectedSteps = rejected.Recent(key, observed.ObservedAt) };
         var diagnosis = Planner.Diagnose(view);
         return (diagnosis, Planner.Decide(diagnosis));
     }

@@ -22,23 +22,39 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         CancellationToken cancellation
     )
     {
-        var view = writer.View;
         if (await IsStaleAsync(writer))
             return null;
-        if (step is DeleteAgentSecret outdated)
-            return await writer.DeleteAsync<V1Secret>(SystemUser.Agents.SecretOf(view.Name), outdated.SecretUid);
-        if (step is CreateLogin create)
+        return step switch
         {
-            var shared =
-                create.Login == SystemUser.Agents
-                    ? await observer.ReadSharedPasswordAsync(view.Cluster, cancellation)
-                    : null;
-            var secret = create.Login.Build(view.Cluster, shared ?? NewPassword(), setupPassword: NewPassword());
-            // Keep the cached token. If the previous Secret was lost, the operator needs that token to set the new
-            // password.
-            return await writer.CreateAsync(secret) is { Conflict: false } error ? error : null;
-        }
+            DeleteAgentSecret outdated => await writer.DeleteAsync<V1Secret>(
+                SystemUser.Agents.SecretOf(writer.View.Name),
+                outdated.SecretUid
+            ),
+            CreateLogin create => await CreateLoginAsync(writer, create, cancellation),
+            UserChange change => await ChangeUsersAsync(writer, change, cancellation),
+        };
+    }
 
+    async Task<ReconcileError?> CreateLoginAsync(
+        ObjectWriter writer,
+        CreateLogin create,
+        CancellationToken cancellation
+    )
+    {
+        var view = writer.View;
+        var shared =
+            create.Login == SystemUser.Agents
+                ? await observer.ReadSharedPasswordAsync(view.Cluster, cancellation)
+                : null;
+        var secret = create.Login.Build(view.Cluster, shared ?? NewPassword(), setupPassword: NewPassword());
+        // Keep the cached token. If the previous Secret was lost, the operator needs that token to set the new
+        // password.
+        return await writer.CreateAsync(secret) is { Conflict: false } error ? error : null;
+    }
+
+    async Task<ReconcileError?> ChangeUsersAsync(ObjectWriter writer, UserChange step, CancellationToken cancellation)
+    {
+        var view = writer.View;
         if (members.TrustedVoterOf(view) is not { } address)
             return new NoMemberAvailableError();
         var users = members.Users(address, step is EnableAuth ? null : observer.TokenOf(view.Cluster), cancellation);
@@ -47,34 +63,45 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
             DeleteLogin delete => ForgetToken(view, await users.DeleteAsync(delete.Login.User))
                 ?? await writer.DeleteAsync<V1Secret>(delete.Login.SecretOf(view.Name), delete.SecretUid),
             DisableAuth => await users.DisableAsync(),
-            _ => await SetCredentialsAsync(view, step, users, await observer.ReadSecretsAsync(view, cancellation)),
+            CredentialChange change => await SetCredentialsAsync(
+                view,
+                change,
+                users,
+                await observer.ReadSecretsAsync(view, cancellation)
+            ),
         };
     }
 
     static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
-    async Task<ReconcileError?> SetCredentialsAsync(ClusterView view, Step step, UserClient users, AuthSecrets? secrets)
+    async Task<ReconcileError?> SetCredentialsAsync(
+        ClusterView view,
+        CredentialChange step,
+        UserClient users,
+        AuthSecrets? secrets
+    )
     {
         if (secrets?.Operator.Password is not { } password)
             return new PasswordMissingError(SystemUser.Operator.User);
         var own = new Account(SystemUser.Operator.User, password, SystemUser.RootRole);
-        if (step is RenewLogin)
-            return ForgetToken(view, await users.SetPasswordAsync(own.User, password));
-        if (secrets.RootPassword is not { } root)
-            return new PasswordMissingError(UserClient.Root);
         Account[] client = MemberAuth.ClientUser(view.Cluster) is { } user
             ? [new(user, Password: null, SystemUser.ReadWriteRole)]
             : [];
-        return step switch
+        return (step, secrets.RootPassword) switch
         {
-            EnableAuth => await users.EnableAsync([new(UserClient.Root, root, SystemUser.RootRole), own, .. client]),
-            GrantClientRole => await users.EnsureAsync(client.Single()),
-            GrantAgentRole => secrets.Agents.Password is { } agents
+            (RenewLogin, _) => ForgetToken(view, await users.SetPasswordAsync(own.User, password)),
+            (_, null) => new PasswordMissingError(UserClient.Root),
+            (EnableAuth, { } root) => await users.EnableAsync([
+                new(UserClient.Root, root, SystemUser.RootRole),
+                own,
+                .. client,
+            ]),
+            (GrantClientRole, _) => await users.EnsureAsync(client.Single()),
+            (GrantAgentRole, _) => secrets.Agents.Password is { } agents
                 ? await users.EnsureAsync(new(SystemUser.Agents.User, agents, SystemUser.BackupRole))
                 : new PasswordMissingError(SystemUser.Agents.User),
-            RestoreLogin => ForgetToken(view, await users.EnsureAsync(own)),
-            SetRootPassword => await users.SetPasswordAsync(UserClient.Root, root),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
+            (RestoreLogin, _) => ForgetToken(view, await users.EnsureAsync(own)),
+            (SetRootPassword, { } root) => await users.SetPasswordAsync(UserClient.Root, root),
         };
     }
 

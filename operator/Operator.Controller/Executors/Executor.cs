@@ -6,6 +6,7 @@ using Operator.Controller.LeaderElection;
 using Operator.Controller.Members;
 using Operator.Controller.Observers;
 using Operator.Core.Auth;
+using Operator.Core.Bootstrap;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Replication;
@@ -47,9 +48,12 @@ sealed class Executor(
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
+            Step.ObjectChange change => new ObjectExecutor(writer, caches, drift).ExecuteAsync(change),
             DryRunPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
             DryRunVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
-            _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
+            Step.Journal or MintToken => throw new InvalidOperationException(
+                $"{step.GetType().Name} is written with the status, not executed"
+            ),
         };
     }
 

@@ -9,7 +9,11 @@ namespace Operator.Controller.Executors;
 /// <summary>Sends the replication requests of a tenant's move.</summary>
 sealed class MoveExecutor(TenantHosts hosts)
 {
-    public async Task<ReconcileError?> ExecuteAsync(TenantView view, MoveStep step, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        TenantView view,
+        MoveStep.LinkChange step,
+        CancellationToken cancellation
+    )
     {
         var name = view.Tenant.StoreName;
         var receiver = step is MoveStep.Unfence ? view : view.OtherClusterView!;
@@ -23,7 +27,6 @@ sealed class MoveExecutor(TenantHosts hosts)
             MoveStep.SwitchOver => await FollowAsync(client, view) ?? await client.PromoteAsync(name),
             MoveStep.Cancel cancel => await client.CancelAsync(name, remove: true, cancel.Force),
             MoveStep.Unfence => await client.PromoteAsync(name, force: true),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
     }
 

@@ -15,7 +15,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
     readonly ClusterView view = writer.View;
     readonly ChildWriter children = new(writer, drift);
 
-    public Task<ReconcileError?> ExecuteAsync(Step step) =>
+    public Task<ReconcileError?> ExecuteAsync(Step.ObjectChange step) =>
         step switch
         {
             Step.Apply { Object: V1StatefulSet set } => ApplyAsync(set),
@@ -25,6 +25,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: PodMonitor monitor } => children.WriteAsync(monitor),
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
             Step.Apply { Object: V1Pod pod } => CreateAsync(pod),
+            Step.Apply apply => throw Unsupported(step, apply.Object),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
             Step.PatchMetadata { Kind: V1Secret.KubeKind } inherit => InheritAsync<V1Secret>(inherit),
             Step.PatchMetadata { Kind: V1Pod.KubeKind } inherit => InheritAsync<V1Pod>(inherit),
@@ -35,6 +36,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Adopt { Child: V1NetworkPolicy policy } => AdoptAsync(policy),
             Step.Adopt { Child: V1Secret secret } => AdoptAsync(secret),
             Step.Adopt { Child: ManagedCertificate certificate } => AdoptAsync(certificate),
+            Step.Adopt adopt => throw Unsupported(step, adopt.Child),
             Step.DeletePod delete => writer.DeleteAsync<V1Pod>(delete.Pod, delete.Uid, grace: delete.Force ? 0 : null),
             Step.DeleteStatefulSet delete => writer.DeleteAsync<V1StatefulSet>(delete.Member.ToString(), delete.Uid),
             Step.Delete { Child: V1NetworkPolicy policy } => DeleteAsync(policy),
@@ -42,8 +44,12 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Delete { Child: V1Service service } => DeleteAsync(service),
             Step.Delete { Child: V1PodDisruptionBudget budget } => DeleteAsync(budget),
             Step.Delete { Child: PodMonitor monitor } => DeleteAsync(monitor),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
+            Step.Delete delete => throw Unsupported(step, delete.Child),
         };
+
+    /// <summary>Kubernetes models are not a closed hierarchy, so the compiler cannot check the kinds.</summary>
+    static InvalidOperationException Unsupported(Step step, IKubernetesObject child) =>
+        new($"{step.GetType().Name} does not support {child.GetType().Name}");
 
     async Task<ReconcileError?> CreateAsync(V1Pod pod) => ObjectWriter.IgnoreOutdated(await writer.CreateAsync(pod));
 

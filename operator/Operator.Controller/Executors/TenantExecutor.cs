@@ -24,36 +24,41 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
         return step switch
         {
             MoveStep.InOtherCluster other => await ExecuteAsync(view.OtherClusterView!, other.Step, cancellation),
-            MoveStep move => await moves.ExecuteAsync(view, move, cancellation),
+            MoveStep.LinkChange change => await moves.ExecuteAsync(view, change, cancellation),
+            MoveStep.WriteStatus => throw new InvalidOperationException(
+                "WriteStatus is written with the status, not executed"
+            ),
             TenantStep.SetFinalizer set => await SetFinalizerAsync(view.Tenant, set.IsPresent, cancellation),
             TenantStep.Delete { Object: V1Service service } => await DeleteAsync(service, cancellation),
             TenantStep.Delete { Object: V1Secret secret } => await DeleteAsync(secret, cancellation),
             TenantStep.Write { Object: V1Service service } => await WriteAsync(service, cancellation),
-            _ when BuildSecret(step, view.ObservedAt) is { } secret => await WriteAsync(view, secret, cancellation),
-            _ => hosts.Connect(view.Cluster!, cancellation) is { } client
-                ? await ChangeStoreAsync(client, view.Tenant, step, cancellation)
+            TenantStep.Write { Object: V1Secret secret } => await WriteAsync(view, secret, cancellation),
+            TenantStep.Delete or TenantStep.Write => throw new InvalidOperationException($"{step} is not supported"),
+            TenantStep.CreateCA ca => await WriteAsync(view, BuildSecret(ca, view.ObservedAt), cancellation),
+            TenantStep.Issue issue => await WriteAsync(view, BuildSecret(issue, view.ObservedAt), cancellation),
+            TenantStep.CreatePassword create => await WriteAsync(view, BuildSecret(create), cancellation),
+            TenantStep.StoreChange change => hosts.Connect(view.Cluster!, cancellation) is { } client
+                ? await ChangeStoreAsync(client, view.Tenant, change, cancellation)
                 : new NoMemberAvailableError(),
         };
     }
 
-    static V1Secret? BuildSecret(TenantStep step, DateTime now) =>
-        step switch
-        {
-            TenantStep.Write { Object: V1Secret secret } => secret,
-            TenantStep.CreateCA ca => ca.BuildSecret(CertificateSigner.CreateCA(ca.Name, ca.Validity, now)),
-            TenantStep.CreatePassword create => create.BuildSecret(
-                RandomNumberGenerator.GetHexString(32, lowercase: true)
-            ),
-            TenantStep.Issue issue
-                when CertificateSigner.CreateLeaf(issue.Signer, issue.CommonName, issue.Names, issue.Validity, now)
-                    is var (pem, key) => issue.BuildSecret(new KeyPair(pem, key)),
-            _ => null,
-        };
+    static V1Secret BuildSecret(TenantStep.CreateCA ca, DateTime now) =>
+        ca.BuildSecret(CertificateSigner.CreateCA(ca.Name, ca.Validity, now));
+
+    static V1Secret BuildSecret(TenantStep.Issue issue, DateTime now)
+    {
+        var (pem, key) = CertificateSigner.CreateLeaf(issue.Signer, issue.CommonName, issue.Names, issue.Validity, now);
+        return issue.BuildSecret(new KeyPair(pem, key));
+    }
+
+    static V1Secret BuildSecret(TenantStep.CreatePassword create) =>
+        create.BuildSecret(RandomNumberGenerator.GetHexString(32, lowercase: true));
 
     async Task<ReconcileError?> ChangeStoreAsync(
         TenantClient client,
         StoreTenant tenant,
-        TenantStep step,
+        TenantStep.StoreChange step,
         CancellationToken cancellation
     ) =>
         step switch
@@ -66,7 +71,6 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
             TenantStep.SetSuspended set => await client.SetSuspendedAsync(tenant.StoreName, set.IsSuspended),
             TenantStep.DeleteUser delete => await client.Users.DeleteAsync(delete.User),
             TenantStep.DeleteData => await DeleteDataAsync(client, tenant, cancellation),
-            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
     /// <summary>

@@ -4,12 +4,12 @@ using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
 using Operator.Core;
-using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Lifecycle;
 using Operator.Core.Model;
 using Operator.Core.Network;
 using Operator.Core.Restore;
+using Operator.Core.Rollout;
 using Operator.Core.Tls;
 using Operator.Core.Upgrade;
 
@@ -42,7 +42,15 @@ sealed class Observer(
     readonly ReplicationObserver replication = new(api, members, authentication);
     readonly TenantsObserver tenants = new(api, caches, members, hosts);
 
-    public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
+    /// <param name="hasRolloutSlot">
+    /// Returns whether the cluster may roll out the changes of a new operator version. It is called last, because the
+    /// result can change while the members are queried.
+    /// </param>
+    public async Task<ClusterView> ObserveAsync(
+        StoreCluster cluster,
+        Func<bool> hasRolloutSlot,
+        CancellationToken cancellation
+    )
     {
         var key = ObjectKey.Of(cluster);
         var pods = caches.MemberPods(key);
@@ -74,32 +82,31 @@ sealed class Observer(
                 Platform = platform,
                 Unreadable = caches.UnreadableOf(key),
             }
-                .With(caches.PodDryRuns.GetValueOrDefault(key))
-                .With(new ImageCheckPod(caches.Pods.Get(new ObjectKey(key.Namespace, ImageCheckPod.NameOf(cluster)))))
-                .With(new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = policyPeers })
-                .With(
-                    new BootstrapObservation
-                    {
-                        SourceBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } backup
-                            ? caches.Backups.Get(new ObjectKey(key.Namespace, backup))
-                            : null,
-                    }
-                )
-                .With(
-                    new RestoreObservation
-                    {
-                        Approved = approved,
-                        SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
-                        FinishedCheck = caches.SourceCheckOf(key, cluster.Status?.InPlaceRestore?.Uid),
-                        VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
-                    }
-                )
         );
+        // The caches are read before the members are queried, so that these observations match the objects in the view.
+        var dryRun = caches.PodDryRuns.GetValueOrDefault(key);
+        var imageCheck = new ImageCheckPod(
+            caches.Pods.Get(new ObjectKey(key.Namespace, ImageCheckPod.NameOf(cluster)))
+        );
+        var network = new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = policyPeers };
+        var bootstrap = new BootstrapObservation
+        {
+            SourceBackup = cluster.Spec.Bootstrap?.Restore?.Backup is { } source
+                ? caches.Backups.Get(new ObjectKey(key.Namespace, source))
+                : null,
+        };
+        var restore = new RestoreObservation
+        {
+            Approved = approved,
+            SourceCheck = caches.SourceCheckOf(key, approved?.Uid()),
+            FinishedCheck = caches.SourceCheckOf(key, cluster.Status?.InPlaceRestore?.Uid),
+            VolumeAcceptedAt = caches.AcceptedVolumes.TryGetValue(key, out var accepted) ? accepted : null,
+        };
         // Switch to the accepted spec, so that the remaining observers read the objects that it references.
         cluster = view.Cluster;
         view = await secrets.AddToAsync(view, cancellation);
-        view = await monitors.AddToAsync(view, cancellation);
-        view = await referencedSecrets.AddToAsync(view, cancellation);
+        var monitoring = await monitors.ObserveAsync(view, cancellation);
+        var backup = await referencedSecrets.ObserveAsync(view, cancellation);
         var passwords = await authentication.ReadSecretsAsync(view, cancellation);
         view = view with
         {
@@ -127,18 +134,35 @@ sealed class Observer(
         };
         var responding = Responding(responses).Select(response => (response.Name, response.Address));
         var current = pods.Where(pod => !view.IsRetired(MemberName.FromPodName(key.Name, pod.Metadata.Name)));
-        if (passwords is not null)
-            observed = observed.With(
-                await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
-            );
-        observed = await replication.AddToAsync(observed, cancellation);
-        observed = await tenants.AddToAsync(observed, passwords?.Operator.Password, cancellation);
+        // Tenants are observed only in an authenticated primary, so these two observations are added right away.
+        var auth = passwords is null
+            ? null
+            : await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation);
+        observed = observed.With(auth);
+        var role = await replication.ObserveAsync(observed, cancellation);
+        observed = observed.With(role);
+        var hosted = await tenants.ObserveAsync(observed, passwords?.Operator.Password, cancellation);
         if (UpgradeClient.Connect(members, observed, authentication.TokenOf(cluster), cancellation) is { } upgrades)
             observed = await upgrades.AddToAsync(observed);
-        return observed
-            .With(await nodes.ObserveAsync(view, cancellation))
-            .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
-            .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });
+        var observations = new Observations
+        {
+            DryRun = dryRun,
+            ImageCheck = imageCheck,
+            Network = network,
+            Bootstrap = bootstrap,
+            Restore = restore,
+            Monitoring = monitoring,
+            Auth = auth,
+            Replication = role,
+            Tenants = hosted,
+            Upgrade = observed.Observations.Upgrade,
+            Versions = observed.Observations.Versions,
+            Nodes = await nodes.ObserveAsync(view, cancellation),
+            Tls = view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) },
+            Backup = backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) },
+            Rollout = new RolloutObservation { IsAdmitted = hasRolloutSlot() },
+        };
+        return observed with { Observations = observations };
     }
 
     /// <summary>

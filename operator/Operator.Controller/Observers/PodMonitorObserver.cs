@@ -10,10 +10,10 @@ namespace Operator.Controller.Observers;
 /// optional.</summary>
 sealed class PodMonitorObserver(KubeApi api)
 {
-    public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    public async Task<MonitoringObservation> ObserveAsync(ClusterView view, CancellationToken cancellation)
     {
         if (view.Spec.Monitoring.Mode != MonitoringSpec.PodMonitor && view.Status.Journal?.Monitored != true)
-            return view;
+            return new MonitoringObservation();
         var response = await api.ListManagedAsync<PodMonitor>(ObjectKey.Of(view.Cluster), cancellation);
         // If the PodMonitor's owner reference was removed, the next apply restores it.
         var own = response.Value?.Items.FirstOrDefault(item =>
@@ -30,6 +30,6 @@ sealed class PodMonitorObserver(KubeApi api)
                     + $" {denied.Detail}",
             var other => $"the PodMonitor cannot be read: {other}",
         };
-        return view.With(new MonitoringObservation { PodMonitor = own, ReadError = error });
+        return new MonitoringObservation { PodMonitor = own, ReadError = error };
     }
 }

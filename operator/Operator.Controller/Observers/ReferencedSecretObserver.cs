@@ -20,30 +20,28 @@ sealed class ReferencedSecretObserver(KubeApi api)
     /// </summary>
     readonly ConcurrentDictionary<ObjectKey, (string Name, DateTime At)> keys = new();
 
-    public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    public async Task<BackupObservation> ObserveAsync(ClusterView view, CancellationToken cancellation)
     {
         if (view.IsBootstrapped)
-            return view.With(view.Backup with { IsKeyMissing = await IsKeyMissingAsync(view, cancellation) });
+            return new BackupObservation { IsKeyMissing = await IsKeyMissingAsync(view, cancellation) };
         var secrets = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
         foreach (var name in ReferencedSecrets.Names(view.Spec))
         {
             var response = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
             if (response.Error is { NotFound: false })
-                return view;
+                return new BackupObservation();
             if (response.Value is { } secret)
                 secrets[name] = secret;
         }
 
         var restored = (view.Status.Restore ?? view.Spec.Bootstrap?.Restore)?.EncryptionKeySecret;
-        return view.With(
-            view.Backup with
-            {
-                SecretErrors = view.Spec.Backup is { } backup
-                    ? ReferencedSecrets.ValidateBackup(backup, view.Namespace, secrets, restored)
-                    : [],
-                PullSecretError = ReferencedSecrets.ValidatePullSecrets(view.Spec, view.Namespace, secrets),
-            }
-        );
+        return new BackupObservation
+        {
+            SecretErrors = view.Spec.Backup is { } backup
+                ? ReferencedSecrets.ValidateBackup(backup, view.Namespace, secrets, restored)
+                : [],
+            PullSecretError = ReferencedSecrets.ValidatePullSecrets(view.Spec, view.Namespace, secrets),
+        };
     }
 
     public void Forget(ObjectKey cluster) => keys.TryRemove(cluster, out _);

@@ -12,12 +12,10 @@ sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver
 {
     /// <summary>The role is read even without spec.replication, because the field may have been removed.</summary>
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>
-    public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
+    public async Task<ReplicationObservation> ObserveAsync(ClusterView view, CancellationToken cancellation)
     {
         var state = Connect(view, cancellation) is { } client ? (await client.StatusAsync()).State : null;
-        return view.With(
-            new ReplicationObservation(state) { SecretError = await CheckSecretAsync(view, cancellation) }
-        );
+        return new ReplicationObservation(state) { SecretError = await CheckSecretAsync(view, cancellation) };
     }
 
     /// <summary>Returns a client, or <c>null</c> if no member is available.</summary>

@@ -31,7 +31,11 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
 
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>
     /// <param name="password">The password of the operator's user, or <c>null</c> if it is unknown.</param>
-    public async Task<ClusterView> AddToAsync(ClusterView view, string? password, CancellationToken cancellation)
+    public async Task<TenantsObservation?> ObserveAsync(
+        ClusterView view,
+        string? password,
+        CancellationToken cancellation
+    )
     {
         var cluster = view.Cluster;
         if (
@@ -41,7 +45,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         )
         {
             hosts.Publish(new TenantHost(cluster, Member: null, Defaults: new LimitValues()));
-            return view;
+            return null;
         }
 
         var urls =
@@ -52,7 +56,7 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         var access = member.Tls is { } tls && password is not null ? new SourceAccess([.. urls], tls, password) : null;
         hosts.Publish(new TenantHost(cluster, member, summary.EffectiveDefaults) { Access = access });
         var orphans = await FindOrphanedUsersAsync(view, tenants, cancellation);
-        return view.With(summary with { OrphanedUsers = orphans });
+        return summary with { OrphanedUsers = orphans };
     }
 
     public void Forget(ObjectKey cluster)

@@ -19,7 +19,7 @@ public enum LoginUser
 /// The cluster's authentication state. It is observed only if spec.auth is set or the operator has enabled
 /// authentication.
 /// </summary>
-public sealed record AuthObservation
+public sealed record AuthObservation : Observation.OfAuth
 {
     /// <summary>
     /// Whether a majority of members report that authentication is enabled, or <c>null</c> if there is no majority
@@ -135,6 +135,11 @@ public static class AuthView
     extension(ClusterView view)
     {
         /// <summary>The authentication state, or <c>null</c> if the operator does not manage authentication.</summary>
-        public AuthObservation? Auth => view.Observed<AuthObservation>();
+        public AuthObservation? Auth =>
+            view.Observations.Auth switch
+            {
+                AuthObservation observed => observed,
+                null => null,
+            };
     }
 }

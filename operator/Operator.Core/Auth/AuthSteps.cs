@@ -10,6 +10,12 @@ namespace Operator.Core.Auth;
 /// </summary>
 public closed record AuthChange(string Description) : Step(Description);
 
+/// <summary>A change that is sent to a member.</summary>
+public closed record UserChange(string Description) : AuthChange(Description);
+
+/// <summary>A change that needs the passwords in the Secrets.</summary>
+public closed record CredentialChange(string Description) : UserChange(Description);
+
 /// <summary>Records in status that the operator manages authentication.</summary>
 public sealed record ManageAuth() : Step.Journal("enabling authentication")
 {
@@ -29,24 +35,24 @@ public sealed record CreateLogin(SystemUser Login)
 /// other users, and enables authentication. Existing users are not trusted, because any client could modify them while
 /// authentication was disabled.
 /// </summary>
-public sealed record EnableAuth() : AuthChange("enabling authentication");
+public sealed record EnableAuth() : CredentialChange("enabling authentication");
 
 /// <summary>
 /// Ensures that <see cref="MemberAuth.ClientUser"/> exists and has <see cref="SystemUser.ReadWriteRole"/>.
 /// </summary>
-public sealed record GrantClientRole() : AuthChange("creating the user for the client certificate");
+public sealed record GrantClientRole() : CredentialChange("creating the user for the client certificate");
 
 /// <summary>
 /// Uses the root credentials to restore <see cref="SystemUser.Operator"/> after the members have rejected that user.
 /// </summary>
-public sealed record RestoreLogin() : AuthChange($"restoring the user {SystemUser.Operator.User}");
+public sealed record RestoreLogin() : CredentialChange($"restoring the user {SystemUser.Operator.User}");
 
 /// <summary>
 /// Sets the password of <see cref="SystemUser.Operator"/> to the value in its new Secret. The request uses that user's
 /// existing session.
 /// </summary>
 public sealed record RenewLogin()
-    : AuthChange($"setting the password of {SystemUser.Operator.User} from its new Secret");
+    : CredentialChange($"setting the password of {SystemUser.Operator.User} from its new Secret");
 
 /// <summary>
 /// Makes the operator verify its passwords again after a promotion, because the previous primary may have changed them.
@@ -60,7 +66,7 @@ public sealed record ForgetPasswords(long Epoch) : Step.Journal("verifying the p
         };
 }
 
-public sealed record SetRootPassword() : AuthChange("setting the root password from its Secret");
+public sealed record SetRootPassword() : CredentialChange("setting the root password from its Secret");
 
 public sealed record RecordRootPassword(string Version) : Step.Journal("setting the root password from its Secret")
 {
@@ -75,7 +81,7 @@ public sealed record RecordRootPassword(string Version) : Step.Journal("setting 
 /// Ensures that the <see cref="SystemUser.Agents"/> user exists and has the password from its Secret. The user is
 /// granted <see cref="SystemUser.BackupRole"/> and must not have the root role.
 /// </summary>
-public sealed record GrantAgentRole() : AuthChange("creating credentials for the backup agents");
+public sealed record GrantAgentRole() : CredentialChange("creating credentials for the backup agents");
 
 /// <summary>Records in status that the backup agents have been granted access.</summary>
 /// <param name="Access">The value of <see cref="AgentAccess.Desired"/>.</param>
@@ -89,11 +95,11 @@ public sealed record RecordAgentAccess(string Access) : Step.Journal("creating c
 }
 
 /// <summary>Disables authentication, which gives every client full access. Users and roles are preserved.</summary>
-public sealed record DisableAuth() : AuthChange("disabling authentication");
+public sealed record DisableAuth() : UserChange("disabling authentication");
 
 /// <summary>Deletes a system user and then its Secret.</summary>
 public sealed record DeleteLogin(SystemUser Login, string SecretUid)
-    : AuthChange(
+    : UserChange(
         Login == SystemUser.Agents ? "deleting the credentials of the backup agents" : "disabling authentication"
     );
 

@@ -3,7 +3,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Backup;
 
 /// <summary>The reports of the backup agents, and the state of the Secrets that the spec references.</summary>
-public sealed record BackupObservation
+public sealed record BackupObservation : Observation.OfBackup
 {
     /// <summary>The reports of the agents that responded, by member.</summary>
     public IReadOnlyDictionary<MemberName, AgentReport> Agents { get; init; } =
@@ -29,7 +29,12 @@ public static class BackupView
 {
     extension(ClusterView view)
     {
-        public BackupObservation Backup => view.Observed<BackupObservation>() ?? new();
+        public BackupObservation Backup =>
+            view.Observations.Backup switch
+            {
+                BackupObservation observed => observed,
+                null => new(),
+            };
 
         /// <summary>
         /// The latest verified recovery point, as reported by the agents. The value in the status is used as a

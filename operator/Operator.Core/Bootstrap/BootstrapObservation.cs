@@ -4,7 +4,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Bootstrap;
 
 /// <summary>The source of a new cluster's data.</summary>
-public sealed record BootstrapObservation
+public sealed record BootstrapObservation : Observation.OfBootstrap
 {
     /// <summary>The StoreBackup that spec.bootstrap.restore references, or <c>null</c> if it does not exist.</summary>
     public StoreBackup? SourceBackup { get; init; }
@@ -14,6 +14,11 @@ public static class BootstrapView
 {
     extension(ClusterView view)
     {
-        public BootstrapObservation Bootstrap => view.Observed<BootstrapObservation>() ?? new();
+        public BootstrapObservation Bootstrap =>
+            view.Observations.Bootstrap switch
+            {
+                BootstrapObservation observed => observed,
+                null => new(),
+            };
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -16,15 +15,12 @@ public sealed record ClusterView
     /// <summary>The features that this operator runs.</summary>
     public required IReadOnlyList<Feature> Features { get; init; }
 
-    ImmutableDictionary<Type, object?> Observations { get; init; } = [];
+    /// <summary>The features' observations. Each feature reads its own through an extension property.</summary>
+    public Observations Observations { get; init; } = Observations.None;
 
-    /// <summary>Returns a feature's observation, or <c>null</c> if none was recorded.</summary>
-    public T? Observed<T>()
-        where T : class => (T?)Observations.GetValueOrDefault(typeof(T));
-
-    /// <summary>Returns a copy of the view that includes a feature's observation.</summary>
-    public ClusterView With<T>(T? observation)
-        where T : class => this with { Observations = Observations.SetItem(typeof(T), observation) };
+    /// <summary>Returns a view that includes an observation, or this view if there is none.</summary>
+    public ClusterView With(Observation? observation) =>
+        observation is null ? this : this with { Observations = Observations.With(observation) };
 
     /// <summary>The rules of all features, in the order in which they run.</summary>
     public required IReadOnlyList<Rule> Rules { get; init; }
@@ -125,7 +121,7 @@ public sealed record ClusterView
     public bool IsImagePending => Image != RequestedImage;
 
     /// <summary>The current feature level, or the last known one if no member reported it.</summary>
-    public int? FeatureLevel => Observed<UpgradeState>()?.FeatureLevel ?? Status.FeatureLevel;
+    public int? FeatureLevel => Observations.Upgrade?.FeatureLevel ?? Status.FeatureLevel;
 
     /// <summary>
     /// The default image that this cluster has adopted. <c>RolloutThrottle</c> controls when the cluster switches to a

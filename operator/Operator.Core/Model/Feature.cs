@@ -9,7 +9,7 @@ namespace Operator.Core.Model;
 /// pure functions.
 /// </summary>
 /// <remarks>
-/// A feature that needs additional state declares an observation type. See <see cref="ClusterView.Observed{T}"/>.
+/// A feature that needs additional state declares an <see cref="Observation"/>.
 /// </remarks>
 public abstract class Feature
 {

@@ -9,7 +9,7 @@ namespace Operator.Core.Model;
 /// <remarks>
 /// The step types nested in this record act on Kubernetes objects and on status.operation, and are shared by all
 /// features. Feature-specific steps are declared in the feature's own directory. A <see cref="Journal"/> step needs no
-/// executor.
+/// executor. The executors switch over all other steps exhaustively, so a step without a case does not compile.
 /// </remarks>
 public closed record Step(string Description)
 {
@@ -83,8 +83,11 @@ public closed record Step(string Description)
             };
     }
 
+    /// <summary>A change to a child object of the StoreCluster.</summary>
+    public closed record ObjectChange(string Description) : Step(Description);
+
     public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object)
-        : Step($"applying {Object.Kind} {Object.Metadata.Name}")
+        : ObjectChange($"applying {Object.Kind} {Object.Metadata.Name}")
     {
         /// <summary>
         /// Identifies a Secret by its data only, because its annotations contain a timestamp that differs in every
@@ -99,7 +102,8 @@ public closed record Step(string Description)
     /// Deletes a pod. The UID is a precondition, so a pod that has since been recreated with the same name is not
     /// deleted.
     /// </summary>
-    public sealed record DeletePod(string Pod, string Uid, string Cause) : Step($"restarting pod {Pod}: {Cause}")
+    public sealed record DeletePod(string Pod, string Uid, string Cause)
+        : ObjectChange($"restarting pod {Pod}: {Cause}")
     {
         public DeletePod(V1Pod pod, string cause)
             : this(pod.Metadata.Name, pod.Metadata.Uid, cause) { }
@@ -113,13 +117,14 @@ public closed record Step(string Description)
 
     /// <summary>Stops a member by scaling its StatefulSet to 0, or starts the member by scaling to 1.</summary>
     public sealed record ScaleStatefulSet(MemberName Member, string Uid, int Replicas)
-        : Step($"{(Replicas == 0 ? "stopping" : "starting")} {Member}");
+        : ObjectChange($"{(Replicas == 0 ? "stopping" : "starting")} {Member}");
 
-    public sealed record DeleteStatefulSet(MemberName Member, string Uid) : Step($"deleting StatefulSet {Member}");
+    public sealed record DeleteStatefulSet(MemberName Member, string Uid)
+        : ObjectChange($"deleting StatefulSet {Member}");
 
     /// <summary>Deletes a child object that contains no data.</summary>
     public sealed record Delete(IKubernetesObject<V1ObjectMeta> Child)
-        : Step($"deleting {Child.Kind} {Child.Metadata.Name}")
+        : ObjectChange($"deleting {Child.Kind} {Child.Metadata.Name}")
     {
         public override string Identity() => $"Delete {Child.Uid()}";
 
@@ -136,7 +141,7 @@ public closed record Step(string Description)
         string Uid,
         IReadOnlyDictionary<string, string?> Labels,
         IReadOnlyDictionary<string, string?> Annotations
-    ) : Step($"labeling {Kind} {Name}")
+    ) : ObjectChange($"labeling {Kind} {Name}")
     {
         public bool IsDrift { get; init; }
 
@@ -147,7 +152,7 @@ public closed record Step(string Description)
 
     /// <summary>Adopts an object of this cluster that has lost its owner reference.</summary>
     public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Child)
-        : Step($"adopting orphaned object {Child.Metadata.Name}")
+        : ObjectChange($"adopting orphaned object {Child.Metadata.Name}")
     {
         public override string Identity() => $"Adopt {Child.Metadata.Uid}";
     }

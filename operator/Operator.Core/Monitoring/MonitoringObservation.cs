@@ -3,7 +3,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Monitoring;
 
 /// <summary>The observed state of the cluster's PodMonitor.</summary>
-public sealed record MonitoringObservation
+public sealed record MonitoringObservation : Observation.OfMonitoring
 {
     /// <summary>
     /// The cluster's PodMonitor. The operator reads it only if the cluster is expected to have a PodMonitor or may
@@ -22,6 +22,11 @@ public static class MonitoringView
 {
     extension(ClusterView view)
     {
-        public MonitoringObservation Monitoring => view.Observed<MonitoringObservation>() ?? new();
+        public MonitoringObservation Monitoring =>
+            view.Observations.Monitoring switch
+            {
+                MonitoringObservation observed => observed,
+                null => new(),
+            };
     }
 }

@@ -4,7 +4,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Network;
 
 /// <summary>The cluster's NetworkPolicies, and the peers that they allow.</summary>
-public sealed record NetworkObservation
+public sealed record NetworkObservation : Observation.OfNetwork
 {
     public IReadOnlyList<V1NetworkPolicy> Policies { get; init; } = [];
 
@@ -18,6 +18,11 @@ public static class NetworkView
 {
     extension(ClusterView view)
     {
-        public NetworkObservation Network => view.Observed<NetworkObservation>() ?? new();
+        public NetworkObservation Network =>
+            view.Observations.Network switch
+            {
+                NetworkObservation observed => observed,
+                null => new(),
+            };
     }
 }

@@ -27,7 +27,7 @@ static class LinkRules
     public static Decision.Decline? CheckStartable(ClusterView view) =>
         view switch
         {
-            { Spec.Replication.Sites: not null } => view.Observed<ReplicationObservation>()?.SecretError,
+            { Spec.Replication.Sites: not null } => view.ReplicationSecretError,
             { Spec.Shadow: not null } => null,
             { IsPrimary: false } or { Replication.Link: { Problem: not { IsIsolated: true } } } => new(
                 ReplicationReasons.SitesRequired,

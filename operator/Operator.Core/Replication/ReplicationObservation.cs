@@ -5,7 +5,7 @@ namespace Operator.Core.Replication;
 
 /// <summary>The cluster's replication state, and the state of its Secret.</summary>
 /// <param name="State">The state, or <c>null</c> if no member reported it.</param>
-public sealed record ReplicationObservation(ReplicationState? State)
+public sealed record ReplicationObservation(ReplicationState? State) : Observation.OfReplication
 {
     /// <summary>Why the Secret with the key is unusable, or <c>null</c> if it is usable.</summary>
     public Decision.Decline? SecretError { get; init; }
@@ -16,7 +16,20 @@ public static class ReplicationView
     extension(ClusterView view)
     {
         /// <summary>The cluster's role and links, or <c>null</c> if no member reported them.</summary>
-        public ReplicationState? Replication => view.Observed<ReplicationObservation>()?.State;
+        public ReplicationState? Replication =>
+            view.Observations.Replication switch
+            {
+                ReplicationObservation observed => observed.State,
+                null => null,
+            };
+
+        /// <inheritdoc cref="ReplicationObservation.SecretError"/>
+        public Decision.Decline? ReplicationSecretError =>
+            view.Observations.Replication switch
+            {
+                ReplicationObservation observed => observed.SecretError,
+                null => null,
+            };
 
         /// <summary>Whether the cluster is a standby without data, or a new one whose role is not known yet.</summary>
         public bool AwaitsData =>

@@ -5,7 +5,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Restore;
 
 /// <summary>The observed state that the restore rules need.</summary>
-public sealed record RestoreObservation
+public sealed record RestoreObservation : Observation.OfRestore
 {
     /// <summary>
     /// The StoreRestore for this cluster that is confirmed and whose safety backup is complete, or <c>null</c> if no
@@ -29,6 +29,11 @@ public static class RestoreView
 {
     extension(ClusterView view)
     {
-        public RestoreObservation Restore => view.Observed<RestoreObservation>() ?? new();
+        public RestoreObservation Restore =>
+            view.Observations.Restore switch
+            {
+                RestoreObservation observed => observed,
+                null => new(),
+            };
     }
 }

@@ -44,7 +44,7 @@ sealed record Crowding(string Key, string Domain, IReadOnlyList<MemberHealth> Me
         var placed = voters.ToLookup(voter => DomainOf(view, voter, key));
         if (placed.FirstOrDefault(domain => domain.Key is not null && domain.Count() > tolerated) is not { } crowded)
             return null;
-        var nodes = (view.Observed<NodeObservation>()?.Nodes.Values ?? [])
+        var nodes = (view.Nodes?.Values ?? [])
             .Where(node => DomainOf(node, key) is not null && NodeFit.IsEligible(node, crowded.First().Pod!.Spec))
             .ToList();
         var domains = nodes.Select(node => DomainOf(node, key)).Union(placed.Select(domain => domain.Key));
@@ -59,7 +59,7 @@ sealed record Crowding(string Key, string Domain, IReadOnlyList<MemberHealth> Me
     static string? DomainOf(ClusterView view, MemberHealth member, string key) =>
         member.Pod?.Spec?.NodeName is not { Length: > 0 } name ? null
         : key == SpreadSpec.Node ? name
-        : view.Observed<NodeObservation>()?.Nodes.GetValueOrDefault(name)?.GetLabel(key);
+        : view.Nodes?.GetValueOrDefault(name)?.GetLabel(key);
 
     static string? DomainOf(V1Node node, string key) => key == SpreadSpec.Node ? node.Name() : node.GetLabel(key);
 }

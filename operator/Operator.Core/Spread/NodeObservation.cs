@@ -1,9 +1,10 @@
 using k8s.Models;
+using Operator.Core.Model;
 
 namespace Operator.Core.Spread;
 
 /// <summary>The nodes of the Kubernetes cluster by name. It is absent if the operator cannot list them.</summary>
-public sealed record NodeObservation(IReadOnlyDictionary<string, V1Node> Nodes)
+public sealed record NodeObservation(IReadOnlyDictionary<string, V1Node> Nodes) : Observation.OfNodes
 {
     /// <summary>Returns a copy of a node with only the fields that placement depends on.</summary>
     public static V1Node Reduce(V1Node node) =>
@@ -16,4 +17,18 @@ public sealed record NodeObservation(IReadOnlyDictionary<string, V1Node> Nodes)
                 Conditions = [.. node.Status?.Conditions?.Where(condition => condition.Type == "Ready") ?? []],
             },
         };
+}
+
+public static class NodeView
+{
+    extension(ClusterView view)
+    {
+        /// <summary>The nodes by name, or <c>null</c> if the operator cannot list them.</summary>
+        public IReadOnlyDictionary<string, V1Node>? Nodes =>
+            view.Observations.Nodes switch
+            {
+                NodeObservation observed => observed.Nodes,
+                null => null,
+            };
+    }
 }

@@ -60,7 +60,7 @@ static class Relocation
         var command =
             $"'kubectl storecluster replace-member {view.Name} {crowding.Members[^1].Name} -n {view.Namespace}'";
         var remedy =
-            view.Observed<NodeObservation>() is null ? $"the operator cannot list nodes; if one is free, run {command}"
+            view.Nodes is null ? $"the operator cannot list nodes; if one is free, run {command}"
             : !crowding.HasRoom ? "no other node is available; add or uncordon one"
             : view.Spec.Healing.Mode == HealingSpec.Manual ? $"spec.healing.mode is Manual, so run {command}"
             : view.Status.Journal?.Relocation is { Member: null }

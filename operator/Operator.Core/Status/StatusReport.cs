@@ -127,7 +127,7 @@ public static class StatusReport
             Message = member.Ready ? null : member.Health.Message,
         };
 
-    static string? VersionOf(ClusterView view, MemberHealth member) => view.Observed<MemberVersions>()?.Of(member.Name);
+    static string? VersionOf(ClusterView view, MemberHealth member) => view.Observations.Versions?.Of(member.Name);
 
     /// <summary>
     /// Returns the lowest version by numeric comparison, so 3.9.0 precedes 3.10.0. Unparsable versions sort first.

@@ -15,15 +15,18 @@ public closed record MoveStep(string Description) : TenantStep(Description)
         public const string Abandoned = "MoveAbandoned";
     }
 
-    /// <summary>Makes the target replicate the tenant, or gives its link the current URLs and credentials.</summary>
-    public sealed record Follow() : MoveStep("connecting the target to the source");
+    /// <summary>A replication request to the source or the target.</summary>
+    public closed record LinkChange(string Description) : MoveStep(Description);
 
-    public sealed record SwitchOver() : MoveStep("requesting the switchover");
+    /// <summary>Makes the target replicate the tenant, or gives its link the current URLs and credentials.</summary>
+    public sealed record Follow() : LinkChange("connecting the target to the source");
+
+    public sealed record SwitchOver() : LinkChange("requesting the switchover");
 
     /// <param name="Force">Whether the target removes its link even if it cannot unfence the source.</param>
-    public sealed record Cancel(bool Force) : MoveStep("stopping the replication");
+    public sealed record Cancel(bool Force) : LinkChange("stopping the replication");
 
-    public sealed record Unfence() : MoveStep("resuming the tenant at the source");
+    public sealed record Unfence() : LinkChange("resuming the tenant at the source");
 
     /// <summary>Runs a step in the other cluster's store or namespace.</summary>
     public sealed record InOtherCluster(TenantStep Step) : MoveStep($"{Step} in the other cluster");

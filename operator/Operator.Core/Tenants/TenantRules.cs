@@ -18,9 +18,7 @@ static class TenantRules
     /// StoreTenant can remove it, and it would block the deletion of a namespace while the cluster is down.
     /// </summary>
     public static Decision? RevokeUsers(Diagnosis diagnosis) =>
-        diagnosis.View.Observed<TenantsObservation>()?.OrphanedUsers is [_, ..] users
-            ? new RevokeTenantUsers(users)
-            : null;
+        diagnosis.View.Tenants?.OrphanedUsers is [_, ..] users ? new RevokeTenantUsers(users) : null;
 
     public static Decision? ApplySettings(Diagnosis diagnosis) =>
         HasPendingSettings(diagnosis.View)
@@ -33,6 +31,6 @@ static class TenantRules
     /// </summary>
     public static bool HasPendingSettings(ClusterView view) =>
         (view.Spec.Tenants is not null || view.Status.Tenants?.SettingsManaged == true)
-        && view.Observed<TenantsObservation>() is { } observed
+        && view.Tenants is { } observed
         && observed.Settings != ClusterSettings.Of(view.Spec.Tenants);
 }

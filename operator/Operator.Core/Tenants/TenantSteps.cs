@@ -44,24 +44,27 @@ public closed record TenantStep(string Description)
     /// </summary>
     public sealed record CreatePassword(Func<string, V1Secret> BuildSecret) : TenantStep("generating a password");
 
+    /// <summary>A change that is sent to a member of the tenant's cluster.</summary>
+    public closed record StoreChange(string Description) : TenantStep(Description);
+
     /// <summary>Creates the tenant in the store, without an endpoint or users.</summary>
-    public sealed record Create(LimitValues Limits) : TenantStep("creating the tenant");
+    public sealed record Create(LimitValues Limits) : StoreChange("creating the tenant");
 
     /// <summary>Sets the tenant's limits and endpoint.</summary>
-    public sealed record Save(LimitValues Limits, TenantTls Tls, string KeyPem) : TenantStep("updating the tenant");
+    public sealed record Save(LimitValues Limits, TenantTls Tls, string KeyPem) : StoreChange("updating the tenant");
 
     /// <summary>Creates the user and assigns it to the tenant, or sets the password of the tenant's user.</summary>
     /// <param name="Password">The password, or <c>null</c> for a user that authenticates by certificate.</param>
     /// <param name="PasswordVersion">The value to record in the status after the step has succeeded.</param>
     public sealed record SaveUser(bool IsNew, string User, string? Password, string? PasswordVersion)
-        : TenantStep($"{(IsNew ? "creating" : "setting the password of")} user {User}");
+        : StoreChange($"{(IsNew ? "creating" : "setting the password of")} user {User}");
 
     public sealed record SetSuspended(bool IsSuspended)
-        : TenantStep($"{(IsSuspended ? "suspending" : "resuming")} the tenant");
+        : StoreChange($"{(IsSuspended ? "suspending" : "resuming")} the tenant");
 
-    public sealed record DeleteUser(string User) : TenantStep($"deleting user {User}");
+    public sealed record DeleteUser(string User) : StoreChange($"deleting user {User}");
 
-    public sealed record DeleteData() : TenantStep("deleting the tenant's data");
+    public sealed record DeleteData() : StoreChange("deleting the tenant's data");
 }
 
 /// <summary>A certificate and its private key, in PEM format.</summary>

@@ -31,7 +31,7 @@ sealed class TenantsFeature : Feature
 
     static TenantsStatus? Summarize(ClusterView view)
     {
-        var status = view.Observed<TenantsObservation>() is { } observed
+        var status = view.Tenants is { } observed
             ? new TenantsStatus
             {
                 Count = observed.Count,
@@ -66,7 +66,7 @@ sealed class TenantsFeature : Feature
             return unmet;
         if (!view.IsPrimary)
             return ConditionValue.False(ReplicationReasons.Standby, "tenants can be changed only on the primary");
-        if (view.Observed<TenantsObservation>() is not { } observed)
+        if (view.Tenants is not { } observed)
             return ConditionValue.Unknown(Reason.NotObserved, "cannot read the tenants from the store");
         if (TenantRules.HasPendingSettings(view))
             return ConditionValue.False(Reason.Applying, "spec.tenants is being applied");

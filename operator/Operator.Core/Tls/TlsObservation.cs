@@ -7,7 +7,7 @@ namespace Operator.Core.Tls;
 /// <summary>
 /// The observed state of externally issued certificates, and of the certificates that members present.
 /// </summary>
-public sealed record TlsObservation
+public sealed record TlsObservation : Observation.OfTls
 {
     /// <summary>
     /// The cert-manager Certificates that have the cluster's label. They are read only if cert-manager is an issuer.
@@ -37,7 +37,12 @@ public static class TlsView
 {
     extension(ClusterView view)
     {
-        public TlsObservation Tls => view.Observed<TlsObservation>() ?? new();
+        public TlsObservation Tls =>
+            view.Observations.Tls switch
+            {
+                TlsObservation observed => observed,
+                null => new(),
+            };
 
         /// <summary>
         /// Returns the Secret with the certificate that a member presents on its client or peer port, or <c>null</c> if

@@ -15,7 +15,7 @@ static class Finalization
         if (view.Spec.Update.FeatureLevel is { } requested && requested > view.FeatureLevel)
             return Request(diagnosis, requested);
         return
-            view.Observed<UpgradeState>() is { } state
+            view.Observations.Upgrade is { } state
             && view.ObservedAt >= DueAt(view, ReadySince(diagnosis))
             && FindUnmetPrecondition(diagnosis) is null
             ? new FinalizeUpgrade(state.AvailableLevel)
@@ -32,7 +32,7 @@ static class Finalization
     public static DateTime? ReadySince(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        var state = view.Observed<UpgradeState>();
+        var state = view.Observations.Upgrade;
         if (view.Spec.Suspend || !view.IsBootstrapped || state?.AvailableLevel <= state?.FeatureLevel)
             return null;
         if (view.Status.UpgradedAt is { } since && AcceptedImage.Recorded(view) == view.Image)
@@ -47,7 +47,7 @@ static class Finalization
                 UpgradeReasons.FinalizationPending,
                 $"the finalization of feature level {level} waits until {precondition}"
             );
-        var available = diagnosis.View.Observed<UpgradeState>()!.AvailableLevel;
+        var available = diagnosis.View.Observations.Upgrade!.AvailableLevel;
         return level > available
             ? new Decision.Decline(
                 UpgradeReasons.FinalizationRejected,
@@ -70,7 +70,7 @@ static class Finalization
         return
             diagnosis.Operation is null
             && diagnosis.Members.All(member => member.Ready)
-            && view.Observed<UpgradeState>() is not null
+            && view.Observations.Upgrade is not null
             ? null
             : "all members are ready";
     }

@@ -18,7 +18,7 @@ static class ImageCheck
     {
         var view = diagnosis.View;
         var desired = DesiredPod(view);
-        var pod = view.Observed<ImageCheckPod>()?.Pod;
+        var pod = view.ImageCheckPod;
         if (pod is { Metadata.DeletionTimestamp: null } && !IsCurrent(pod, desired))
             return new Step.Delete(pod);
         if (!view.IsImagePending || view.Spec.Suspend)
@@ -36,7 +36,7 @@ static class ImageCheck
         var image = $"image {view.RequestedImage}";
         if (DesiredPod(view) is not { } desired)
             return new(UpgradeReasons.CheckingImage, $"waiting for the cluster's feature level, to check {image}");
-        if (view.Observed<ImageCheckPod>()?.Pod is { } pod && IsCurrent(pod, desired))
+        if (view.ImageCheckPod is { } pod && IsCurrent(pod, desired))
             return Describe(pod, image);
         return
             view.RejectedSteps.GetValueOrDefault(new Step.Apply(desired).Identity()) is { IsPersistent: true } rejected

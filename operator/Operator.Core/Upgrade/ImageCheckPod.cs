@@ -7,7 +7,7 @@ namespace Operator.Core.Upgrade;
 
 /// <summary>The pod that runs <c>store upgrade check</c> with the requested image.</summary>
 /// <param name="Pod">The observed pod, or <c>null</c> if it does not exist.</param>
-public sealed record ImageCheckPod(V1Pod? Pod)
+public sealed record ImageCheckPod(V1Pod? Pod) : Observation.OfImageCheck
 {
     /// <summary>
     /// A member's resources satisfy any LimitRange, but a node or a quota may have no room for another large member.
@@ -66,4 +66,18 @@ public sealed record ImageCheckPod(V1Pod? Pod)
                     : resource.Value,
             StringComparer.Ordinal
         );
+}
+
+public static class ImageCheckView
+{
+    extension(ClusterView view)
+    {
+        /// <summary>The pod that checks an image, or <c>null</c> if it does not exist.</summary>
+        public V1Pod? ImageCheckPod =>
+            view.Observations.ImageCheck switch
+            {
+                ImageCheckPod observed => observed.Pod,
+                null => null,
+            };
+    }
 }

@@ -11,7 +11,7 @@ sealed class UpgradeFeature : Feature
         var view = diagnosis.View;
         if (status.ClusterToken is null)
             return status;
-        var available = view.Observed<UpgradeState>()?.AvailableLevel ?? status.AvailableFeatureLevel;
+        var available = view.Observations.Upgrade?.AvailableLevel ?? status.AvailableFeatureLevel;
         var readySince = Finalization.ReadySince(diagnosis);
         return status with
         {

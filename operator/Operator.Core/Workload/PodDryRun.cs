@@ -10,7 +10,7 @@ namespace Operator.Core.Workload;
 /// </summary>
 /// <param name="Template">The template fingerprint, as in <see cref="Annotations.TemplateHash"/>.</param>
 /// <param name="Rejection">The rejection, or <c>null</c> if the pod would be admitted.</param>
-public sealed record PodDryRun(string Template, Decision.Decline? Rejection, DateTime At)
+public sealed record PodDryRun(string Template, Decision.Decline? Rejection, DateTime At) : Observation.OfDryRun
 {
     /// <summary>
     /// How long a result stays valid. Results expire because a user may create a missing ServiceAccount or raise a
@@ -32,7 +32,7 @@ public sealed record PodDryRun(string Template, Decision.Decline? Rejection, Dat
         var template = rendered.Spec.Template.Metadata.Annotations[Annotations.TemplateHash];
         var old = member.Pod!;
         return
-            view.Observed<PodDryRun>() is { } result
+            view.DryRun is { } result
             && result.Template == template
             // A rejection applies to all members. Otherwise, the dry runs of different members would overwrite each
             // other's results indefinitely.
@@ -85,5 +85,19 @@ public sealed record PodDryRun(string Template, Decision.Decline? Rejection, Dat
             },
             Spec = spec,
         };
+    }
+}
+
+public static class PodDryRunView
+{
+    extension(ClusterView view)
+    {
+        /// <summary>The result of the last dry run, or <c>null</c> if there has been none.</summary>
+        public PodDryRun? DryRun =>
+            view.Observations.DryRun switch
+            {
+                PodDryRun observed => observed,
+                null => null,
+            };
     }
 }

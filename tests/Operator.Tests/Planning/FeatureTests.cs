@@ -2,6 +2,7 @@ using k8s.Models;
 using Operator.Api;
 using Operator.Core;
 using Operator.Core.Model;
+using Operator.Core.Monitoring;
 using Operator.Core.Status;
 using Operator.Core.Workload;
 using Xunit;
@@ -49,7 +50,9 @@ public sealed class FeatureTests
     [Fact]
     public void A_feature_observation_is_passed_to_its_rule_and_its_condition()
     {
-        var diagnosis = Planner.Diagnose(Enabled(Serving()).With(new DebugObservation("the port is in use")));
+        // Only Operator.Core can declare an observation, so the feature reads an existing one.
+        var observation = new MonitoringObservation { ReadError = "the port is in use" };
+        var diagnosis = Planner.Diagnose(Enabled(Serving()).With(observation));
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
 
         Assert.Contains(status.Blocked!, blocked => blocked is { Rule: "DebugService", Message: "the port is in use" });
@@ -67,8 +70,6 @@ public sealed class FeatureTests
         return view with { Features = [.. Planner.Features, new DebugFeature()], Rules = rules };
     }
 
-    sealed record DebugObservation(string Conflict);
-
     sealed class DebugFeature : Feature
     {
         public override void ConfigureTemplate(PodBuilder pod) => pod.Store.Args.Add("--enable-pprof");
@@ -78,15 +79,15 @@ public sealed class FeatureTests
             Plan plan
         )
         {
-            if (diagnosis.View.Observed<DebugObservation>() is { } seen)
-                yield return ("DebugReady", new("False", Reason.ResourceConflict, seen.Conflict));
+            if (diagnosis.View.Monitoring.ReadError is { } error)
+                yield return ("DebugReady", new("False", Reason.ResourceConflict, error));
         }
 
         public static Decision? EnsureService(Diagnosis diagnosis)
         {
             var view = diagnosis.View;
-            if (view.Observed<DebugObservation>() is { } seen)
-                return new Decision.Decline(Reason.ResourceConflict, seen.Conflict);
+            if (view.Monitoring.ReadError is { } error)
+                return new Decision.Decline(Reason.ResourceConflict, error);
             var service = new V1Service
             {
                 Metadata = new() { Name = ServiceName },

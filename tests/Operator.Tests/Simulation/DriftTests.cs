@@ -183,11 +183,7 @@ public sealed class DriftTests : IDisposable
         var view = new World().Bootstrapped(3).View();
         var members = Planner.Diagnose(view).Members;
         var rejection = new Decision.Decline(Reason.QuotaExceeded, "quota exceeded");
-        var dryRun = view.Observed<PodDryRun>()! with
-        {
-            Rejection = rejection,
-            ReplacedPodUid = members[0].Pod!.Metadata.Uid,
-        };
+        var dryRun = view.DryRun! with { Rejection = rejection, ReplacedPodUid = members[0].Pod!.Metadata.Uid };
         Assert.All(members, member =>
             Assert.Same(rejection, PodDryRun.Check(view.With(dryRun), member, member.StatefulSet!))
         );

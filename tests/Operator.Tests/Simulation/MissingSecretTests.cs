@@ -188,13 +188,13 @@ public sealed class MissingSecretTests
     public async Task No_error_is_reported_for_Secrets_that_the_operator_is_not_permitted_to_read()
     {
         var server = new ScriptedServer().Then(HttpStatusCode.Forbidden, "{}");
-        var view = await new ReferencedSecretObserver(server.Api).AddToAsync(
+        var observed = await new ReferencedSecretObserver(server.Api).ObserveAsync(
             new World().Spec(_ => WithSecrets()).View(),
             TestContext.Current.CancellationToken
         );
         Assert.Single(server.Requests);
-        Assert.Empty(view.Backup.SecretErrors);
-        Assert.Null(view.Backup.PullSecretError);
+        Assert.Empty(observed.SecretErrors);
+        Assert.Null(observed.PullSecretError);
     }
 
     static StoreClusterSpec WithSecrets() =>
