@@ -11,20 +11,14 @@ public sealed class BugTests
 {
     const int MaxSeeds = 600;
 
-    /// <summary>The bugs that take the most seeds to detect, which only <c>make soak</c> searches for.</summary>
-    static readonly Bug[] Rare =
-    [
-        Bug.ProposeInLaterTerm,
-        Bug.SnapshotOutlivesTerm,
-        Bug.OnlyResponsesInReverse,
-        Bug.ForgetTrimmedSpans,
-    ];
+    /// <summary>The bugs that tier 2 searches for: one each in applying, reading and watching.</summary>
+    static readonly Bug[] InTier2 = [Bug.ApplyTwice, Bug.ReadWithoutQuorum, Bug.WatchSkips];
 
     public static IEnumerable<TheoryDataRow<Bug>> Bugs =>
         Enum.GetValues<Bug>()
             .Where(bug => bug != Bug.None)
             .Select(bug => new TheoryDataRow<Bug>(bug))
-            .Select(row => Rare.Contains(row.Data) ? row.With(new SoakAttribute(Shard.Simulation)) : row);
+            .Select(row => InTier2.Contains(row.Data) ? row : row.With(new SoakAttribute(Shard.Simulation)));
 
     [Theory]
     [MemberData(nameof(Bugs))]

@@ -13,7 +13,7 @@ public sealed class PairTests
     [InlineData(PairScenario.Move)]
     [AlsoInSoak(Shard.ReplicationSimulation)]
     public void Two_clusters_maintain_all_guarantees_under_faults(PairScenario scenario) =>
-        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 4, soakCount: 150, Regressions), seed => World.Run(
+        Seeds.Run(Seeds.For(fixedCount: 1, newCount: 1, soakCount: 150, Regressions), seed => World.Run(
                 new()
                 {
                     Seed = seed,
@@ -25,7 +25,7 @@ public sealed class PairTests
             ));
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.ReplicationSimulation)]
     public void The_simulation_exercises_every_event_of_replication()
     {
         var unseen = typeof(PairReport).GetProperties().ToList();

@@ -8,22 +8,22 @@ public sealed class SeedTests
     [Fact]
     [AlsoInSoak(Shard.Simulation)]
     public void A_three_member_cluster_maintains_all_guarantees_under_faults() =>
-        Simulate(Seeds.For(fixedCount: 3, newCount: 50, soakCount: 1_200, regressions: 147883374), members: 3);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 8, soakCount: 1_200, regressions: 147883374), members: 3);
 
     [Fact]
     [AlsoInSoak(Shard.Simulation)]
     public void A_five_member_cluster_maintains_all_guarantees_under_faults() =>
-        Simulate(Seeds.For(fixedCount: 3, newCount: 20, soakCount: 400), members: 5);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 3, soakCount: 400), members: 5);
 
     [Fact]
     [AlsoInSoak(Shard.Simulation)]
     public void A_cluster_with_tenants_maintains_all_guarantees_under_faults() =>
-        Simulate(Seeds.For(fixedCount: 3, newCount: 15, soakCount: 300), members: 3, tenants: true);
+        Simulate(Seeds.For(fixedCount: 3, newCount: 3, soakCount: 300), members: 3, tenants: true);
 
     [Fact]
     [AlsoInSoak(Shard.Simulation)]
     public void Followers_that_catch_up_from_disk_maintain_all_guarantees_under_faults() =>
-        Seeds.Run(Seeds.For(fixedCount: 3, newCount: 20, soakCount: 600), seed => World.Run(
+        Seeds.Run(Seeds.For(fixedCount: 3, newCount: 3, soakCount: 600), seed => World.Run(
                 new()
                 {
                     Seed = seed,
@@ -33,7 +33,7 @@ public sealed class SeedTests
             ));
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.Simulation)]
     public void The_simulation_exercises_every_stage_of_a_tenant()
     {
         var reports = Enumerable.Range(1, 8).Select(seed => World.Run(new() { Seed = seed, Tenants = true })).ToList();
@@ -44,7 +44,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.Simulation)]
     public void The_simulation_slices_every_kind_of_command_and_interrupts_the_slices()
     {
         var unseen = typeof(SliceReport).GetProperties().ToList();

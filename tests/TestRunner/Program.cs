@@ -19,10 +19,23 @@ if (selection is null)
     return 2;
 }
 
-// The longest suites start first, so that both lanes finish at about the same time.
-string[] longestFirst = ["Kubernetes", "EndToEnd", "Operator", "Store.Server", "Store.Backup", "Store.Simulation"];
+// Pods take the CPU from other processes, so the suites that hardly depend on real time run next to Kubernetes. The
+// others follow, the longest first, so that both lanes finish at about the same time.
+string[] order =
+[
+    "Kubernetes",
+    "Store.Simulation",
+    "Store.State",
+    "Store.Raft",
+    "Architecture",
+    "Operator",
+    "EndToEnd",
+    "Store.Server",
+    "Store.Backup",
+    "Chaos",
+];
 var suites = new ConcurrentQueue<string>(
-    longestFirst
+    order
         .Select(name => $"{name}.Tests")
         .Union(Directory.GetDirectories(Repository.At("tests"), "*.Tests").Select(path => Path.GetFileName(path)))
 );

@@ -7,6 +7,7 @@ using Xunit;
 namespace Chaos.Tests;
 
 /// <summary>Runs a shadow of three etcd members under writes, compactions, kills, pauses and link outages.</summary>
+[Soak(Shard.ChaosShadow)]
 public sealed class ShadowChaosTests(ITestOutputHelper output)
 {
     const int Keys = 30;
@@ -18,7 +19,6 @@ public sealed class ShadowChaosTests(ITestOutputHelper output)
     static CallOptions Options => new(deadline: DateTime.UtcNow.AddSeconds(2));
 
     [Fact]
-    [AlsoInSoak(Shard.ChaosShadow)]
     public async Task Every_revision_that_a_shadow_serves_equals_that_of_etcd()
     {
         foreach (var seed in Seeds.For(fixedCount: 0, newCount: 1, soakCount: 8))

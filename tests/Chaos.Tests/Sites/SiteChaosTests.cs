@@ -3,10 +3,10 @@ using Xunit;
 namespace Chaos.Tests;
 
 /// <summary>Runs two sites of three members through rounds that each combine a procedure with disturbances.</summary>
+[Soak(Shard.ChaosSites)]
 public sealed class SiteChaosTests(ITestOutputHelper output)
 {
     [Fact]
-    [AlsoInSoak(Shard.ChaosSites)]
     public async Task Two_sites_keep_their_guarantees_through_every_procedure()
     {
         foreach (var seed in Seeds.For(fixedCount: 0, newCount: 1, soakCount: 6))

@@ -57,6 +57,7 @@ public sealed class AuthMigrationTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task Users_migrate_with_authentication_disabled_and_etcd_can_enable_it_afterward()
     {
         await using (var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token))
@@ -80,6 +81,7 @@ public sealed class AuthMigrationTests : IDisposable
 
     /// <summary>Covers names up to the maximum length that etcd can store. A longer name would crash etcd.</summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task Names_near_and_above_the_page_size_migrate_to_etcd()
     {
         string[] names =

@@ -12,6 +12,7 @@ namespace EndToEnd.Tests;
 /// Kills the leader while third-party clients write and watch. Every acknowledged write must be stored and must be
 /// delivered to the client's watch.
 /// </summary>
+[Soak(Shard.Compatibility)]
 public sealed class LeaderKillTests(ITestOutputHelper output)
 {
     /// <summary>

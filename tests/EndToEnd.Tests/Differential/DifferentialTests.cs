@@ -29,6 +29,7 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         CompareAsync(Product.Store, members: 1, Seeds.For(fixedCount: 0, newCount: 1, soakCount: 6), Requests);
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public Task A_three_member_cluster_responds_to_random_requests_like_a_three_member_etcd_cluster() =>
         CompareAsync(Product.Store, members: 3, [Seeds.One()], requests: 800);
 

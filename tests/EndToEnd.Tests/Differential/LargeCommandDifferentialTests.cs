@@ -8,6 +8,7 @@ namespace EndToEnd.Tests;
 /// Compares commands that the store applies in slices with etcd, which applies them at once. The random requests of
 /// <see cref="DifferentialTests"/> never change enough keys for that.
 /// </summary>
+[Soak(Shard.Compatibility)]
 public sealed class LargeCommandDifferentialTests
 {
     /// <summary>More than the 2,000 keys of a slice.</summary>

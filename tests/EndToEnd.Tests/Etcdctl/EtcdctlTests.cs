@@ -20,6 +20,7 @@ public sealed class EtcdctlTests
         CompareAsync(Product.Store, "3.4", members: 1, SessionFile);
 
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData("3.4", 1)]
     [InlineData("3.5", 3)]
     public Task Users_roles_and_permissions_behave_as_in_etcd(string etcdctl, int members) =>

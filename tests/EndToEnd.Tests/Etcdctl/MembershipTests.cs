@@ -10,6 +10,7 @@ namespace EndToEnd.Tests;
 public sealed class MembershipTests(ITestOutputHelper output)
 {
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
     public async Task A_cluster_grows_to_three_and_shrinks_to_two_with_etcdctl(Product product)

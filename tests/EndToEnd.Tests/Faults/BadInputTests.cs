@@ -89,6 +89,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_killed_leader_is_replaced_and_writes_continue()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -102,6 +103,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_member_with_data_from_another_cluster_logs_an_ID_mismatch_and_the_others_keep_serving()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -5,7 +5,7 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>A member returns after the others have written several WAL segments.</summary>
-[AlsoInSoak(Shard.Faults)]
+[Soak(Shard.Faults)]
 public sealed class CatchUpTests
 {
     const string RetainedBytes = "storecluster_wal_retained_bytes";

@@ -21,6 +21,7 @@ public sealed class FullDiskTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Soak(Shard.Faults)]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
@@ -59,6 +60,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_cluster_with_all_disks_full_frees_space_by_deleting_a_third_of_its_keys()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
@@ -105,6 +107,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task Two_members_keep_serving_when_the_third_exhausts_its_reserve_and_it_recovers_on_more_disk()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);

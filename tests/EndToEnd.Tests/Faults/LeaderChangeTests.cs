@@ -5,6 +5,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
+[Soak(Shard.Faults)]
 public sealed class LeaderChangeTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -10,7 +10,7 @@ namespace EndToEnd.Tests;
 /// <summary>
 /// Verifies that a member's memory use stays bounded while it serves many large range requests concurrently.
 /// </summary>
-[AlsoInSoak(Shard.Memory)]
+[Soak(Shard.Memory)]
 public sealed class RangeMemoryTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1 << 20;

@@ -11,6 +11,7 @@ namespace EndToEnd.Tests;
 public sealed class RequestSizeTests
 {
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData(1_500_000)]
     [InlineData(1_600_000)]
     [InlineData(2_000_000)]

@@ -13,6 +13,7 @@ public sealed class SalvageCommandTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Soak(Shard.Integrity)]
     [InlineData("changed", Keys - 1)]
     [InlineData("cut", Keys - 1)]
     [InlineData("lost", Keys / 2)]

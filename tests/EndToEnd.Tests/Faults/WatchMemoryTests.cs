@@ -13,6 +13,7 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
     const long Mebibyte = 1024 * 1024;
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task Idle_watchers_have_no_buffers_of_their_own()
     {
         const int Streams = 10;

@@ -7,12 +7,12 @@ namespace EndToEnd.Tests;
 
 /// <summary>
 /// Sends malicious input to a member while a well-behaved client writes and reads continuously. The same input is sent
-/// twice. The first run warms up the pools and the compiled code, so any growth in resource usage during the second run
-/// counts as a leak.
+/// repeatedly. The first run warms up the pools and the compiled code. A leak grows with every later run, so the number
+/// of open files must not grow, and the growth of memory must stop.
 /// </summary>
 sealed class FuzzHarness(MemberProcess member)
 {
-    const long MaxGrowthBytes = 64 << 20;
+    const int MaxRepetitions = 3;
     const int DescriptorTolerance = 16;
     static readonly ByteString Witness = ByteString.CopyFromUtf8("witness");
     static readonly TimeSpan MaxSettleTime = TimeSpan.FromSeconds(30);
@@ -62,18 +62,22 @@ sealed class FuzzHarness(MemberProcess member)
     )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // Resident memory varies with the timing of garbage collections, in proportion to the size of the process.
+        var memoryTolerance = member.ResidentBytes() / 2;
         var goodClient = RunGoodClientAsync(stop.Token);
         await attack();
         await MergeTableFilesAsync(cancellationToken);
         await SettleAsync(() => true, cancellationToken);
         var (bytes, descriptors) = (member.ResidentBytes(), Descriptors());
-        await attack();
-        await MergeTableFilesAsync(cancellationToken);
-        await SettleAsync(
-            () =>
-                Descriptors() <= descriptors + DescriptorTolerance && member.ResidentBytes() <= bytes + MaxGrowthBytes,
-            cancellationToken
-        );
+        var hasStoppedGrowing = false;
+        for (var repetition = 0; repetition < MaxRepetitions && !hasStoppedGrowing; repetition++)
+        {
+            bytes = member.ResidentBytes();
+            await attack();
+            await MergeTableFilesAsync(cancellationToken);
+            await SettleAsync(() => Descriptors() <= descriptors + DescriptorTolerance && IsLevel(), cancellationToken);
+            hasStoppedGrowing = IsLevel();
+        }
         await stop.CancelAsync();
         var (served, slowest) = await goodClient;
 
@@ -84,8 +88,8 @@ sealed class FuzzHarness(MemberProcess member)
             $"The number of open files grew from {descriptors} to {Descriptors()}."
         );
         Assert.True(
-            member.ResidentBytes() <= bytes + MaxGrowthBytes,
-            $"Resident memory grew from {bytes >> 20} MiB to {member.ResidentBytes() >> 20} MiB."
+            hasStoppedGrowing,
+            $"Resident memory grew in every run, last from {bytes >> 20} MiB to {member.ResidentBytes() >> 20} MiB."
         );
         var failures = member
             .Log()
@@ -98,6 +102,8 @@ sealed class FuzzHarness(MemberProcess member)
             );
         Assert.True(!failures.Any(), failures.FirstOrDefault());
         return (served, slowest, member.ResidentBytes() - bytes);
+
+        bool IsLevel() => member.ResidentBytes() <= bytes + memoryTolerance;
     }
 
     /// <summary>

@@ -55,10 +55,12 @@ public sealed class FuzzTests(ITestOutputHelper output)
             .SelectMany(service => service.Methods);
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Requests_with_arbitrary_content_get_a_response() =>
         FuzzAsync((member, random) => SendArbitraryRequestsAsync(member, random, token: null));
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public async Task Arbitrary_requests_of_a_tenant_get_a_response_and_do_not_affect_its_neighbor()
     {
         await using var cluster = await TenantCluster.StartAsync(1, tls: false, Cancellation);
@@ -77,6 +79,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Gateway_requests_with_malformed_json_or_framing_are_rejected() =>
         FuzzAsync(
             async (member, random) =>
@@ -164,6 +167,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Random_HTTP2_frames_affect_only_their_own_connection() =>
         FuzzAsync(
             async (member, random) =>
@@ -195,6 +199,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Invalid_connection_prefaces_are_rejected_on_the_client_and_peer_ports() =>
         FuzzAsync(
             async (member, random) =>
@@ -251,6 +256,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Oversized_headers_are_rejected() =>
         FuzzAsync(
             async (member, random) =>
@@ -298,6 +304,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     /// <summary>Reproduces the HTTP/2 rapid reset attack (CVE-2023-44487) with write, read and watch streams.</summary>
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task Rapid_stream_resets_do_not_affect_other_clients() =>
         FuzzAsync(
             async (member, random) =>

@@ -29,6 +29,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     static TimeSpan Duration => TimeSpan.FromSeconds(Selection.Size(normal: 10, soak: 30));
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public async Task A_request_flood_unread_responses_and_idle_connections_do_not_block_other_writes()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
@@ -60,6 +61,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public async Task A_client_that_repeatedly_requests_all_keys_without_reading_does_not_block_other_reads()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
@@ -74,6 +76,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     /// <summary>The member is not reading from a throttled connection when the client closes it.</summary>
     [Fact]
+    [Soak(Shard.Hostile)]
     public async Task The_responses_of_a_throttled_client_are_not_encoded_after_it_disconnects()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

@@ -59,6 +59,7 @@ public sealed class DivergenceTests
     }
 
     [Fact]
+    [Soak(Shard.Integrity)]
     public async Task A_leader_that_diverges_from_the_majority_steps_down_and_is_rebuilt()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -82,6 +83,7 @@ public sealed class DivergenceTests
     }
 
     [Theory]
+    [Soak(Shard.Integrity)]
     [InlineData("--corrupt-check-time=1s")]
     [InlineData("--feature-gates=InitialCorruptCheck=true")]
     [InlineData("--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s")]

@@ -49,6 +49,7 @@ public sealed class StartupCorruptionTests
     }
 
     [Fact]
+    [Soak(Shard.Integrity)]
     public async Task A_member_that_lost_its_WAL_does_not_vote_until_the_member_that_has_its_writes_returns()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, FastElectionFlags);
@@ -107,6 +108,7 @@ public sealed class StartupCorruptionTests
 
     /// <summary>The operator must not count this member toward a quorum.</summary>
     [Theory]
+    [Soak(Shard.Integrity)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_member_that_cannot_recover_its_WAL_reports_it_in_its_status(bool losesState)

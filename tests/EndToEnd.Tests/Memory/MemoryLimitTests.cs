@@ -32,6 +32,7 @@ public sealed class MemoryLimitTests
         });
 
     [Fact]
+    [Soak(Shard.Memory)]
     public Task Writes_rejected_by_a_full_quota_do_not_accumulate_in_the_log() =>
         SurviveAsync(["--quota-backend-bytes=500000"], async (kv, _) =>
         {
@@ -50,6 +51,7 @@ public sealed class MemoryLimitTests
         });
 
     [Fact]
+    [Soak(Shard.Memory)]
     public Task Keys_that_exceed_the_memory_budget_are_rejected_until_other_keys_are_deleted() =>
         SurviveAsync([], async (kv, _) =>
         {

@@ -8,6 +8,7 @@ namespace EndToEnd.Tests;
 /// Runs the queries of etcd's Grafana dashboard and of the etcd mixin's alerts against a real Prometheus that scrapes
 /// three store members.
 /// </summary>
+[Soak(Shard.Compatibility)]
 public sealed class EtcdDashboardTests
 {
     const string Job = "job=~\".*etcd.*\"",

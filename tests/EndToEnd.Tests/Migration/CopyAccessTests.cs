@@ -109,6 +109,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Migration)]
     [InlineData("3.4")]
     [InlineData("3.5")]
     public async Task A_key_that_follows_the_enabling_of_authentication_is_never_served_without_it(string version)
@@ -130,6 +131,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_shadow_closes_when_a_plaintext_etcd_begins_to_require_certificates()
     {
         await using var shadow = await CreateAsync();
@@ -143,6 +145,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_certificate_that_etcd_does_not_require_leaves_the_shadow_open_until_etcd_does()
     {
         await using var shadow = await CreateAsync(certificates: certificates);
@@ -156,6 +159,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_shadow_replaces_an_etcd_that_requires_certificates_only_if_it_requires_them_too()
     {
         await using var shadow = await CreateAsync(certificates: certificates);
@@ -172,6 +176,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_new_shadow_of_a_protected_etcd_rejects_peer_ports_that_any_host_can_use()
     {
         await using var shadow = await CreateAsync(size: 3, certificates: certificates);
@@ -208,6 +213,7 @@ public sealed class CopyAccessTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_standby_without_the_TLS_flags_of_its_primary_serves_only_its_owner_until_it_is_promoted()
     {
         await using var primary = LoopbackCluster.Create(Product.Store, 1, certificates);

@@ -82,6 +82,7 @@ public sealed class EtcdDirectoryTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_directory_on_which_etcd_has_run_with_a_copy_of_the_restored_WAL_is_rejected()
     {
         await using var cluster = LoopbackCluster.Create(Product.Etcd, 1);
@@ -94,6 +95,7 @@ public sealed class EtcdDirectoryTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_directory_is_rejected_if_only_a_copy_of_the_restored_WAL_has_the_writes_of_etcd()
     {
         await using var cluster = LoopbackCluster.Create(Product.Etcd, 1);
@@ -116,6 +118,7 @@ public sealed class EtcdDirectoryTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Migration)]
     [InlineData("3.5", false)]
     [InlineData("3.5", true)]
     [InlineData("3.4", true)]

@@ -59,6 +59,7 @@ public sealed class EtcdImportTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task An_import_that_cannot_take_over_clears_its_own_alarm_and_no_other()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);

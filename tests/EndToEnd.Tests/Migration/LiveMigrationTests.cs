@@ -64,6 +64,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Migration)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_cluster_whose_revision_etcdutl_has_bumped_is_migrated(bool hasLaterWrite)
@@ -98,6 +99,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task The_migrated_cluster_has_its_own_ID_although_its_token_and_peer_URL_are_the_same()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
@@ -126,6 +128,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task The_copy_restarts_when_compaction_overtakes_it_and_later_users_are_migrated()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
@@ -155,6 +158,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_canceled_migration_leaves_etcd_unchanged_and_can_be_restarted()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
@@ -192,6 +196,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     /// With auto-compaction, every etcd cluster is compacted up to its last write after a period without writes.
     /// </summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task An_etcd_cluster_that_is_compacted_up_to_its_last_write_can_be_migrated()
     {
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
@@ -209,6 +214,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
 
     /// <summary>etcd 3.4 does not report whether users have changed.</summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_password_changed_in_etcd_3_4_after_the_copy_is_migrated()
     {
         await using var etcd = LoopbackCluster.Create(Product.Etcd, 1);
@@ -246,6 +252,7 @@ public sealed class LiveMigrationTests(ITestOutputHelper output) : IDisposable
     /// A systemd unit keeps its --wal-dir flag after the migration, and that directory still contains etcd's WAL.
     /// </summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_member_can_reuse_the_WAL_directory_of_etcd()
     {
         var wal = $"--wal-dir={Path.Combine(directory, "wal")}";

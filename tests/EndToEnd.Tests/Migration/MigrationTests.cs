@@ -51,6 +51,7 @@ public sealed class MigrationTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_snapshot_is_consistent_under_concurrent_writes()
     {
         await using (var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token))

@@ -54,6 +54,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task The_history_commands_reject_a_restore_of_keys_before_its_plan_and_warn_when_etcd_is_lost()
     {
         await using var shadow = await CreateAsync();
@@ -78,6 +79,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_shadow_follows_and_replaces_etcd_3_4()
     {
         await using var shadow = await CreateAsync(etcdProgram: Binaries.Etcd34Server);
@@ -91,6 +93,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task The_copy_is_rate_limited_and_waits_for_a_sufficient_quota()
     {
         await using var shadow = await CreateAsync(flags: "--shadow-rate-limit=2MiB");
@@ -111,6 +114,7 @@ public sealed class ShadowTests
 
     /// <summary>Without a backup agent, the shadow has the only copy of what the restore has discarded.</summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_restore_that_has_overtaken_the_shadow_is_noticed_and_the_data_is_kept_until_it_rejoins()
     {
         await using var shadow = await CreateAsync();
@@ -136,6 +140,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_restore_that_discards_only_a_role_is_noticed()
     {
         await using var shadow = await CreateAsync();
@@ -150,6 +155,7 @@ public sealed class ShadowTests
 
     /// <summary>The compaction removes the checksum, so only a comparison of all keys finds the difference.</summary>
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task Different_data_at_the_same_revision_stops_the_shadow_from_serving()
     {
         await using var shadow = await CreateAsync();
@@ -171,6 +177,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task The_shadow_follows_etcd_through_new_certificates_and_the_replacement_of_all_members()
     {
         using var certificates = new ClusterCertificates();
@@ -205,6 +212,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task Changed_users_are_replicated_without_a_new_copy_and_protect_the_shadow()
     {
         await using var shadow = await CreateAsync();
@@ -244,6 +252,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_password_that_is_added_to_the_credentials_directory_is_used_without_a_restart()
     {
         await using var shadow = await CreateAsync();
@@ -263,6 +272,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_switchover_after_a_wrong_password_and_with_an_unreachable_endpoint_keeps_the_users()
     {
         await using var shadow = await CreateAsync();
@@ -317,6 +327,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_shadow_does_not_replace_the_etcd_that_stores_its_own_pod()
     {
         await using var shadow = await CreateAsync();
@@ -336,6 +347,7 @@ public sealed class ShadowTests
     }
 
     [Fact]
+    [Soak(Shard.Migration)]
     public async Task A_cluster_with_its_own_data_does_not_become_a_shadow()
     {
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

@@ -69,6 +69,7 @@ public sealed partial class RecoverTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task Recovery_is_atomic_when_it_is_killed_at_any_point()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
@@ -105,6 +106,7 @@ public sealed partial class RecoverTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_wiped_member_and_a_recovering_member_are_reported_as_unusable()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);

@@ -37,6 +37,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_member_that_restarts_without_a_quorum_reports_why_it_serves_no_keys()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);

@@ -42,6 +42,7 @@ public sealed class RevisionReuseTests
     }
 
     [Theory]
+    [Soak(Shard.Faults)]
     [InlineData("recover")]
     [InlineData("salvage")]
     [InlineData("force")]
@@ -99,6 +100,7 @@ public sealed class RevisionReuseTests
     }
 
     [Fact]
+    [Soak(Shard.Faults)]
     public async Task A_member_of_the_first_restore_neither_overwrites_nor_joins_the_second()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);

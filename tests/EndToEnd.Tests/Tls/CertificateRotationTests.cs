@@ -7,6 +7,7 @@ namespace EndToEnd.Tests;
 /// Repeatedly rotates all client and peer certificates and CAs of three real members while clients write, read and
 /// watch.
 /// </summary>
+[Soak(Shard.Faults)]
 public sealed class CertificateRotationTests(ITestOutputHelper output)
 {
     /// <summary>

@@ -38,6 +38,7 @@ public sealed class PeerCertificateTests
     /// it has no cluster data and does not serve clients.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_member_whose_allowed_hostnames_match_none_of_its_peers_cannot_join()
     {
         using var certificates = new ClusterCertificates();
@@ -66,6 +67,7 @@ public sealed class PeerCertificateTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Members_with_automatically_generated_certificates_bootstrap_a_cluster()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3, flags: "--peer-auto-tls");

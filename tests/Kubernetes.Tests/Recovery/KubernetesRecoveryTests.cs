@@ -8,6 +8,7 @@ namespace Kubernetes.Tests;
 public sealed class KubernetesRecoveryTests
 {
     [Fact]
+    [Soak(Shard.KubernetesMemberRecovery)]
     public Task A_single_member_is_restored_after_the_loss_of_its_volume() => LoseAllVolumesAsync(replicas: 1);
 
     [Fact]

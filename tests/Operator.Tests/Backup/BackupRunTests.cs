@@ -254,7 +254,7 @@ public sealed class BackupRunTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Exactly_one_backup_is_taken_if_the_operator_crashes_at_any_write()
     {
         for (var write = 0; write < 4; write++)

@@ -404,7 +404,7 @@ public sealed class ScheduleRunTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_backup_that_a_quota_blocked_for_a_long_time_is_created_within_30_seconds_once_allowed()
     {
         using var simulation = new Simulation();
@@ -444,7 +444,7 @@ public sealed class ScheduleRunTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_failed_deletion_is_reported_and_does_not_block_new_backups()
     {
         using var simulation = new Simulation();
@@ -490,10 +490,10 @@ public sealed class ScheduleRunTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Tier2]
     public void Two_operators_with_lagging_watches_create_one_backup_per_scheduled_time(int seed)
     {
         using var simulation = new Simulation(seed, WatchMode.Lagging, operators: 2);

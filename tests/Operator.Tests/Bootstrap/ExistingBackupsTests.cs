@@ -19,9 +19,9 @@ public sealed class ExistingBackupsTests : IDisposable
     public void Dispose() => simulation.Dispose();
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(BootstrapSpec.RestoreBackups, true)]
     [InlineData(BootstrapSpec.IgnoreBackups, false)]
-    [Tier2]
     public void A_rebuilt_cluster_waits_for_a_decision_about_the_earlier_backups(string decision, bool isRestored)
     {
         var decided = Spec with { Bootstrap = new() { ExistingBackups = decision } };

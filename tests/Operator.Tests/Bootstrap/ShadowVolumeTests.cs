@@ -22,7 +22,7 @@ public sealed class ShadowVolumeTests : IDisposable
 
     /// <summary>After a trial migration, etcd kept accepting writes, so the volumes from the trial are stale.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Volumes_from_an_earlier_migration_block_a_new_one_until_they_are_explicitly_ignored()
     {
         var id = RunAndDelete(SwitchedOver);
@@ -46,9 +46,9 @@ public sealed class ShadowVolumeTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void A_StoreCluster_that_is_reapplied_after_the_switchover_resumes_from_its_volumes(bool hasShadowField)
     {
         var id = RunAndDelete(SwitchedOver);

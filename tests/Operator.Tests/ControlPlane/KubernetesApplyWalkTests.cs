@@ -7,9 +7,8 @@ namespace Operator.Tests;
 /// <summary>
 /// Runs random sequences of server-side applies on a real API server while the operator writes the status.
 /// </summary>
+[Soak(Shard.OperatorApi)]
 [Collection<ControlPlaneTests>]
-[Tier2]
-[AlsoInSoak(Shard.OperatorApi)]
 public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelper output)
 {
     const int Steps = 40;

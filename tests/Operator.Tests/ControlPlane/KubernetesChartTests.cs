@@ -14,6 +14,7 @@ public sealed class KubernetesChartTests(ControlPlane plane)
     /// If the chart rendered the existing CRDs, Helm would fail with "cannot be imported into the current release".
     /// </summary>
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task The_chart_can_be_reinstalled_under_another_release_name()
     {
         var chart = Repository.At("charts", "store-operator");
@@ -44,6 +45,7 @@ public sealed class KubernetesChartTests(ControlPlane plane)
     }
 
     [Theory]
+    [Soak(Shard.OperatorApi)]
     [InlineData("rbac.secretNamespaces")]
     [InlineData("rbac.writeNamespaces")]
     [InlineData("watchNamespaces")]

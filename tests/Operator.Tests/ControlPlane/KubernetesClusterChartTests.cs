@@ -56,6 +56,7 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task A_missing_CRD_is_reported_with_the_chart_that_installs_it()
     {
         // Other tests need the CRD, so this copy of the chart requires a version that is not served.
@@ -72,6 +73,7 @@ public sealed class KubernetesClusterChartTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task An_upgrade_that_would_replace_etcd_with_an_empty_store_is_rejected_and_a_migration_is_adopted()
     {
         var @namespace = await plane.CreateNamespaceAsync();

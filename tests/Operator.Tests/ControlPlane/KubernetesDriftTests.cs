@@ -87,6 +87,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task A_pod_is_replaced_if_its_template_was_edited_or_its_StatefulSet_is_restarted()
     {
         await using var process = new OperatorProcess("one", plane.Namespace);

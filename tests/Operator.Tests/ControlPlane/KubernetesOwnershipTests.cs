@@ -31,6 +31,7 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task Fields_that_a_Helm_upgrade_removes_leave_the_spec_and_NetworkPolicy_until_a_rollback()
     {
         var @namespace = await plane.CreateNamespaceAsync();
@@ -99,6 +100,7 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task An_object_that_enables_a_feature_remains_when_its_last_field_is_removed()
     {
         var manifests = new Manifests(plane, await plane.CreateNamespaceAsync());

@@ -64,6 +64,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task Clients_that_never_read_their_metrics_responses_do_not_block_other_scrapers()
     {
         const int SlowClientCount = 50;
@@ -112,6 +113,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task A_pending_StoreBackup_reports_what_it_is_waiting_for()
     {
         await using var process = new OperatorProcess("one", plane.Namespace);
@@ -134,6 +136,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     }
 
     [Fact]
+    [Soak(Shard.OperatorApi)]
     public async Task A_StoreBackupSchedule_creates_StoreBackups_that_are_deleted_with_it()
     {
         await using var process = new OperatorProcess("one", plane.Namespace);

@@ -11,8 +11,8 @@ namespace Operator.Tests;
 /// <summary>
 /// Tests the default resource requests and limits against ResourceQuota and LimitRange admission on a real API server.
 /// </summary>
+[Soak(Shard.OperatorApi)]
 [Collection<ControlPlaneTests>]
-[Tier2]
 public sealed class KubernetesQuotaTests(ControlPlane plane)
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -46,7 +46,7 @@ public sealed class CompromisedMemberTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_list_with_ten_thousand_entries_does_not_inflate_the_status_or_the_reconcile()
     {
         using var simulation = CreateCluster(out _);
@@ -64,9 +64,9 @@ public sealed class CompromisedMemberTests
 
     /// <summary>The response has either no header or a timestamp that is out of range.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void An_invalid_status_response_from_a_member_is_ignored(bool hasHeader)
     {
         using var simulation = CreateCluster(out var compromised);

@@ -23,8 +23,8 @@ public sealed class UnreadableObjectTests
     public static TheoryData<int> All => [.. Enumerable.Range(0, HostileObjects.Specs.Count)];
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [MemberData(nameof(All))]
-    [Tier2]
     public void An_unreadable_spec_does_not_prevent_other_clusters_from_bootstrapping(int index)
     {
         var (spec, expected) = HostileObjects.Specs[index];
@@ -67,6 +67,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(
         "storebackups",
         "StoreBackup",
@@ -81,7 +82,6 @@ public sealed class UnreadableObjectTests
         "spec.schedule is missing"
     )]
     [InlineData("storerestores", "StoreRestore", """{"clusterRef":{"name":"orders"},"from":[]}""", "spec.from is []")]
-    [Tier2]
     public void An_unreadable_object_of_another_custom_resource_kind_affects_only_itself(
         string plural,
         string kind,
@@ -148,13 +148,13 @@ public sealed class UnreadableObjectTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("annotations", """{"a":"LONG"}""")]
     [InlineData("labels", """{"a":"LONG"}""")]
     [InlineData("finalizers", """["LONG"]""")]
     [InlineData("managedFields", """[{"manager":"LONG"}]""")]
     [InlineData("ownerReferences", """[{"uid":"1","controller":true,"name":"LONG"},{"uid":"LONG"}]""")]
     [InlineData("generateName", "\"LONG\"")]
-    [Tier2]
     public async Task Oversized_metadata_is_not_cached(string field, string value)
     {
         value = value.Replace("LONG", new string('a', 1 << 20), StringComparison.Ordinal);
@@ -186,9 +186,9 @@ public sealed class UnreadableObjectTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("""{"journal":{"acceptedRevision":"LONG"}}""", "status.* 300 KiB.* 256 KiB")]
     [InlineData("""{"journal":{"a":DEEP}}""", "32 levels")]
-    [Tier2]
     public void An_oversized_status_does_not_prevent_other_clusters_from_bootstrapping(string status, string expected)
     {
         using var simulation = new Simulation();

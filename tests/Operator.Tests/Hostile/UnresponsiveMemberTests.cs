@@ -30,9 +30,9 @@ public sealed class UnresponsiveMemberTests
     /// unresponsive cluster blocks until the test finishes.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("shop")]
     [InlineData("elsewhere")]
-    [Tier2]
     public async Task Unresponsive_members_do_not_starve_other_clusters_of_workers(string @namespace)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -38,7 +38,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_that_is_down_is_removed_first_even_with_manual_healing()
     {
         Bootstrap(Scenario.Spec(3) with { Healing = new HealingSpec { Mode = HealingSpec.Manual } });
@@ -51,7 +51,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_is_removed_to_free_a_node_for_its_successor_and_its_volume_is_retained()
     {
         Bootstrap(WithRequiredSpread(3));
@@ -67,7 +67,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Without_required_anti_affinity_a_member_stays_until_its_successor_is_scheduled()
     {
         Bootstrap(Scenario.Spec(3));
@@ -100,7 +100,7 @@ public sealed class MemberRequestTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_ready_member_is_not_replaced_while_another_member_is_down()
     {
         Bootstrap(Scenario.Spec(3));

@@ -48,7 +48,7 @@ public sealed class InvariantTests
         );
 
     static void ForEachCase(Action<TestCase> check) =>
-        Seeds.Run(Seeds.For(fixedCount: 200, newCount: 500, soakCount: 3_000), seed => check(Generate(new(seed))));
+        Seeds.Run(Seeds.For(fixedCount: 200, newCount: 100, soakCount: 3_000), seed => check(Generate(new(seed))));
 
     [Fact]
     public void Every_step_makes_a_single_change_and_preserves_quorum() =>

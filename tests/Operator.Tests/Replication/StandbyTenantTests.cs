@@ -23,10 +23,10 @@ public sealed class StandbyTenantTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    [Tier2]
     public void A_promoted_cluster_revokes_only_the_users_of_its_own_deleted_StoreTenants(bool isOwn, bool hasCASecret)
     {
         using var world = new TenantWorld(TenantWorld.Allowing);

@@ -62,7 +62,7 @@ public sealed class TenantTakeoverTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreTenant_does_not_follow_a_site_that_has_missed_a_failover()
     {
         JoinSites();
@@ -85,7 +85,7 @@ public sealed class TenantTakeoverTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_StoreTenant_of_another_site_keeps_the_credentials_until_it_is_recreated()
     {
         JoinSites();

@@ -313,7 +313,7 @@ public sealed class InPlaceRestoreTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_pod_that_checks_the_backups_is_deleted_after_the_restore_has_started()
     {
         using var simulation = new Simulation();
@@ -329,7 +329,7 @@ public sealed class InPlaceRestoreTests
         simulation.Writes.Writes.Any(write => $"{write}".Contains(SourceCheck.PodName(""), StringComparison.Ordinal));
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_check_of_the_backups_can_be_skipped()
     {
         using var simulation = new Simulation();
@@ -342,8 +342,8 @@ public sealed class InPlaceRestoreTests
     public static TheoryData<string> Stages => ["started", "seed created", "seed running", "bootstrapped", "joining"];
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [MemberData(nameof(Stages))]
-    [Tier2]
     public void Losing_status_at_any_stage_still_results_in_exactly_one_restored_cluster(string stage)
     {
         using var simulation = new Simulation();

@@ -104,11 +104,11 @@ public sealed class RestoreTests
     /// could resume with data from a different snapshot than the one that it specifies.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("https://a.example/get?file=a.db", "https://a.example/get?file=b.db", false)]
     [InlineData("https://a.example/a.db?versionId=1", "https://a.example/a.db?versionId=2", false)]
     [InlineData("https://a.example/a.db?versionId=1&X-Amz-Date=1", "https://a.example/a.db?versionId=1", true)]
     [InlineData("https://a.example/a.db?sv=2026-01-01&sig=a%3D", "https://a.example/a.db?sv=2026-01-01&sig=b", true)]
-    [Tier2]
     public void A_snapshot_is_identified_by_its_URL_without_the_signature(string one, string other, bool isSame)
     {
         static string Of(string url) =>
@@ -188,7 +188,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_restored_seed_that_loses_its_disk_is_replaced_and_nothing_is_restored_again()
     {
         using var simulation = new Simulation();
@@ -211,7 +211,7 @@ public sealed class RestoreTests
     /// so it can be restored to a revision number that the previous cluster also used.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_recreated_cluster_can_be_restored_even_if_its_predecessor_reached_a_higher_revision()
     {
         using var simulation = new Simulation();

@@ -40,7 +40,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_quiesced_cluster_reports_the_restore_and_no_fault()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -52,7 +52,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Clients_are_served_again_if_the_final_backup_does_not_complete()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -61,7 +61,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void With_IfPossible_the_restore_continues_without_a_final_backup_and_does_not_offer_an_undo()
     {
         QuiesceWithStuckAgents(Confirmed with { SafetyBackup = StoreRestoreSpec.IfPossible });
@@ -71,9 +71,9 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(3)]
     [InlineData(0)]
-    [Tier2]
     public void Clients_are_served_again_if_the_restore_is_deleted_while_the_members_stop(int running)
     {
         Start(Confirmed);
@@ -83,7 +83,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_that_is_suspended_while_quiesced_serves_clients_after_it_resumes()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -96,7 +96,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_restore_quiesces_the_members_again_after_the_status_is_lost()
     {
         QuiesceWithStuckAgents(Confirmed);
@@ -108,7 +108,7 @@ public sealed class SafetyBackupTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_on_a_lost_node_does_not_prevent_the_final_backup()
     {
         simulation.ApplyBackedUp(Cluster, Spec(3) with { Healing = new() { Mode = HealingSpec.Manual } });
@@ -149,10 +149,10 @@ public sealed class SafetyBackupTests : IDisposable
 
     /// <summary>Version 0.1.0 leaves the same status as this operator at each of these stages.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("first backup taken")]
     [InlineData("members retired")]
     [InlineData("seed running")]
-    [Tier2]
     public void An_operator_that_is_upgraded_during_a_restore_completes_it_and_retains_the_volumes(string stage)
     {
         Start(Confirmed);

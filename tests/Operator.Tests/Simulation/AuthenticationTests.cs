@@ -12,7 +12,7 @@ public sealed class AuthenticationTests
     const string ClientUser = Cluster + "-client";
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_missing_root_Secret_does_not_block_members_or_cause_repeated_writes()
     {
         using var simulation = new Simulation();
@@ -57,9 +57,9 @@ public sealed class AuthenticationTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void A_locked_out_operator_backs_off_until_it_has_the_root_password_or_a_member_restarts(bool isKnown)
     {
         using var simulation = CreateWithAuth();
@@ -99,9 +99,9 @@ public sealed class AuthenticationTests
     /// reads the status.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(0)]
     [InlineData(600)]
-    [Tier2]
     public void Deleting_all_Secrets_does_not_lock_out_the_operator(int seconds)
     {
         using var simulation = CreateWithAuth();
@@ -141,7 +141,7 @@ public sealed class AuthenticationTests
 
     /// <summary>The member that reports the role as unknown may be compromised.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_unknown_backup_role_is_reported_and_agents_do_not_get_the_root_role_instead()
     {
         using var simulation = new Simulation();

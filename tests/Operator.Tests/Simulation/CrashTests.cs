@@ -8,6 +8,15 @@ namespace Operator.Tests;
 [Tier2]
 public sealed class CrashTests(ITestOutputHelper output)
 {
+    static readonly string[] ScenariosOfTier2 =
+    [
+        "scale",
+        "lost disk with authentication",
+        "CA rotation",
+        "migrated from etcd after a wrong endpoint is corrected",
+        "restored in place",
+    ];
+
     static readonly Lazy<List<string>> BootstrapWrites = new(() =>
     {
         using var simulation = new Simulation();
@@ -38,21 +47,25 @@ public sealed class CrashTests(ITestOutputHelper output)
     }
 
     /// <summary>Returns every third scenario, because all of them together take too long for one shard.</summary>
-    public static TheoryData<string> Scenarios(int first) => [.. Scenario.Names.Where((_, i) => i % 3 == first)];
+    public static IEnumerable<TheoryDataRow<string>> Scenarios(int first, Shard shard) =>
+        Scenario
+            .Names.Where((_, i) => i % 3 == first)
+            .Select(name => new TheoryDataRow<string>(name))
+            .Select(row => ScenariosOfTier2.Contains(row.Data) ? row : row.With(new SoakAttribute(shard)));
 
     [Theory]
     [AlsoInSoak(Shard.OperatorCrashesA)]
-    [MemberData(nameof(Scenarios), 0)]
+    [MemberData(nameof(Scenarios), 0, Shard.OperatorCrashesA)]
     public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_A(string name) => AssertRecovery(name);
 
     [Theory]
     [AlsoInSoak(Shard.OperatorCrashesB)]
-    [MemberData(nameof(Scenarios), 1)]
+    [MemberData(nameof(Scenarios), 1, Shard.OperatorCrashesB)]
     public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_B(string name) => AssertRecovery(name);
 
     [Theory]
     [AlsoInSoak(Shard.OperatorCrashesC)]
-    [MemberData(nameof(Scenarios), 2)]
+    [MemberData(nameof(Scenarios), 2, Shard.OperatorCrashesC)]
     public void A_crash_at_any_write_leads_to_the_same_final_state_in_group_C(string name) => AssertRecovery(name);
 
     void AssertRecovery(string name)

@@ -26,7 +26,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_recreated_while_its_pods_terminate_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -56,7 +56,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_reapplied_with_fewer_members_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -67,7 +67,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_deleted_while_scaling_down_to_one_member_keeps_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -84,7 +84,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_deleted_while_a_restore_adds_members_keeps_the_restored_data()
     {
         using var simulation = new Simulation();
@@ -105,7 +105,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_deleted_during_bootstrap_is_not_bootstrapped_twice()
     {
         using var simulation = new Simulation();
@@ -152,7 +152,7 @@ public sealed class DataRetentionTests
     /// The operator resumes the cluster that ran most recently, not the one that was created most recently.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_reapplied_StoreCluster_resumes_from_older_volumes_if_they_were_used_last()
     {
         using var simulation = CreateCluster(3);
@@ -221,9 +221,9 @@ public sealed class DataRetentionTests
 
     /// <summary>The cluster token cannot be recovered from a PVC, because no PVC exists yet.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void A_cluster_bootstraps_after_an_orphan_deletion_or_Velero_restore_before_it_has_a_PVC(bool byVelero)
     {
         using var simulation = new Simulation();
@@ -242,7 +242,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void StatefulSets_without_annotations_are_adopted_after_a_Velero_restore()
     {
         using var simulation = new Simulation();
@@ -262,7 +262,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_orphaned_PodMonitor_is_adopted_by_the_reapplied_StoreCluster()
     {
         using var simulation = new Simulation();
@@ -278,9 +278,9 @@ public sealed class DataRetentionTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void A_StoreCluster_that_is_deleted_while_its_second_member_joins_keeps_its_data(bool orphan)
     {
         using var simulation = CreateCluster(1);
@@ -300,7 +300,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_suspended_StoreCluster_that_is_deleted_and_reapplied_resumes_with_its_data()
     {
         using var simulation = CreateCluster(3);
@@ -317,7 +317,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_deleted_with_its_volumes_and_immediately_reapplied_starts_empty()
     {
         using var simulation = new Simulation();
@@ -342,9 +342,9 @@ public sealed class DataRetentionTests
     /// its backup. Once that member is deleted, the cluster resumes from the data of the previous incarnation.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void A_StoreCluster_that_is_deleted_during_a_failing_restore_keeps_its_previous_data(bool orphan)
     {
         using var simulation = new Simulation();
@@ -396,7 +396,7 @@ public sealed class DataRetentionTests
     /// The members require a client certificate, and the Secret with the operator's certificate is orphaned too.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_bootstrapped_from_a_deleted_StoreBackup_adopts_its_orphaned_objects()
     {
         using var simulation = new Simulation();
@@ -421,7 +421,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_restored_cluster_keeps_its_data_if_reapplied_with_another_backup_endpoint_and_Secret()
     {
         using var simulation = new Simulation();
@@ -473,10 +473,10 @@ public sealed class DataRetentionTests
     /// Whether the StatefulSets come from an older operator that did not pass the namespace to pods.
     /// </param>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
-    [Tier2]
     public void A_cluster_recovers_after_Velero_restores_it_into_another_namespace(int members, bool isOld)
     {
         using var simulation = CreateCluster(members);
@@ -500,7 +500,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_recovers_from_a_Velero_backup_that_has_only_one_of_three_StatefulSets()
     {
         using var simulation = CreateCluster(3);
@@ -521,7 +521,7 @@ public sealed class DataRetentionTests
 
     /// <summary>The StatefulSets still request the original volume size.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_recovers_after_Velero_recreates_expanded_volumes_and_populates_them_later()
     {
         using var simulation = CreateCluster(3);
@@ -580,7 +580,7 @@ public sealed class DataRetentionTests
 
     /// <summary>A user recreates PVCs for retained volumes, or for volumes that a backup tool has restored.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void PVCs_that_are_recreated_without_metadata_are_adopted_after_the_user_follows_the_status()
     {
         using var simulation = CreateCluster(3);
@@ -625,7 +625,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void PVCs_lack_the_instance_label_so_that_Argo_CD_does_not_prune_them()
     {
         using var simulation = CreateCluster(3);
@@ -635,9 +635,9 @@ public sealed class DataRetentionTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void A_member_with_a_local_volume_on_a_cordoned_node_is_replaced_only_if_the_node_is_deleted(
         bool isNodeDeleted
     )
@@ -662,7 +662,7 @@ public sealed class DataRetentionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_PVC_of_a_member_on_a_failed_node_is_retained_until_a_replacement_is_running()
     {
         using var simulation = new Simulation();

@@ -49,7 +49,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_edited_template_and_its_pod_are_restored_while_a_failed_rollout_is_on_hold()
     {
         simulation.Apply(Orders, Scenario.Spec(3) with { Image = MissingImage });
@@ -71,7 +71,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Changes_by_webhooks_and_other_controllers_cause_no_writes_even_after_a_restart()
     {
         simulation.Table.Webhook = (plural, item) =>
@@ -91,7 +91,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_operator_backs_off_when_another_controller_keeps_reverting_its_correction()
     {
         var writes = simulation.Writes.Writes.Count;
@@ -125,9 +125,9 @@ public sealed class DriftTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("orders-2")]
     [InlineData("orders-1", "orders-2", "orders-3")]
-    [Tier2]
     public void Kubectl_rollout_restart_restarts_those_members_one_at_a_time(params string[] members)
     {
         var before = Pods();
@@ -141,7 +141,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_is_not_stopped_if_its_new_pod_would_exceed_the_ResourceQuota()
     {
         StoreClusterSpec SpecWithMemoryLimit(string memory) =>
@@ -190,7 +190,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_unschedulable_new_member_stalls_a_StorageClass_change_until_it_is_reverted()
     {
         var (before, spec) = (Pods(), Scenario.Spec(3));

@@ -23,7 +23,7 @@ public sealed class LostMemberTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_only_member_is_not_restarted_before_a_requested_scale_up()
     {
         using var simulation = new Simulation();
@@ -37,7 +37,7 @@ public sealed class LostMemberTests
 
     /// <summary>The rolling update has correctly stopped at the first member.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_that_is_stuck_in_a_failed_update_is_replaced_when_its_node_is_lost()
     {
         using var simulation = CreateCluster();
@@ -53,7 +53,7 @@ public sealed class LostMemberTests
     /// The store rejects new members while a voter is down, and the failed update keeps one voter down.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Status_suggests_a_rollback_when_a_failed_update_blocks_the_replacement_of_a_member()
     {
         using var simulation = CreateCluster();
@@ -79,7 +79,7 @@ public sealed class LostMemberTests
 
     /// <summary>The quota allows the replacement's PVC only after the lost member's PVC has been deleted.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_member_with_a_lost_disk_is_replaced_when_the_PVC_quota_is_exhausted()
     {
         using var simulation = CreateCluster();
@@ -105,7 +105,7 @@ public sealed class LostMemberTests
 
     /// <summary>The member may already have acknowledged a client's write.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Bootstrap_does_not_restart_if_the_seed_member_is_lost_after_it_became_ready()
     {
         using var simulation = new Simulation();
@@ -135,7 +135,7 @@ public sealed class LostMemberTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_StoreCluster_that_is_reapplied_with_one_of_three_volumes_left_can_be_repaired()
     {
         using var simulation = CreateCluster();

@@ -56,7 +56,7 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void No_member_is_restarted_for_a_template_that_Kubernetes_rejects()
     {
         using var simulation = new Simulation();
@@ -74,7 +74,7 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Status_reports_the_error_of_the_current_template_and_not_a_previous_one()
     {
         using var simulation = new Simulation();

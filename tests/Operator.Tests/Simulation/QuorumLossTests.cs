@@ -65,7 +65,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_repair_changes_nothing_if_the_nodes_recover_before_it_is_confirmed()
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -87,9 +87,9 @@ public sealed class QuorumLossTests
     /// requests without them.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void The_other_members_can_recover_if_the_survivor_fails_before_it_serves_alone(bool isAppliedAgain)
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -131,7 +131,7 @@ public sealed class QuorumLossTests
     /// requests. If those members then resumed, there would be two separate clusters.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_other_members_resume_only_with_user_approval_if_the_survivor_fails_after_starting()
     {
         using var simulation = CreateWithQuorumLoss(out var nodes);
@@ -398,7 +398,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_quorum_loss_warns_that_the_last_copy_is_on_a_deleted_PVC()
     {
         using var simulation = new Simulation();
@@ -419,7 +419,7 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void With_authentication_a_survivor_that_restarts_without_a_quorum_can_be_rebuilt_from()
     {
         using var simulation = CreateWithQuorumLoss(out _, hasAuth: true);

@@ -13,9 +13,9 @@ public sealed class RejectedObjectTests
     const string Orders = Scenario.Cluster;
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("services")]
     [InlineData("poddisruptionbudgets")]
-    [Tier2]
     public void A_lost_member_is_replaced_while_writes_to_another_object_are_rejected(string plural)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -50,7 +50,7 @@ public sealed class RejectedObjectTests
     /// work.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_lost_member_is_replaced_while_a_webhook_rejects_all_PVC_patches()
     {
         var policy = new RetentionPolicySpec { WhenDeleted = RetentionPolicySpec.Delete };
@@ -84,7 +84,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Volumes_are_expanded_while_a_policy_rejects_StatefulSet_changes()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -110,7 +110,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_lost_member_is_removed_while_a_quota_rejects_certificate_Secrets()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -161,7 +161,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_scales_while_a_webhook_overrides_a_PVC_label()
     {
         using var simulation = CreateCluster(Scenario.Spec(1));
@@ -180,7 +180,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_webhook_that_overrides_an_inherited_label_is_reported_as_ChangeReverted()
     {
         using var simulation = new Simulation();
@@ -206,7 +206,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_can_scale_back_after_its_member_Services_are_rejected()
     {
         StoreClusterSpec Exposed(int replicas) =>
@@ -223,7 +223,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void No_pod_is_restarted_for_a_template_change_while_a_pod_webhook_is_down()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -250,7 +250,7 @@ public sealed class RejectedObjectTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_finalizer_on_the_StatefulSet_of_a_removed_member_does_not_block_scaling_down()
     {
         using var simulation = CreateCluster(Scenario.Spec(3));

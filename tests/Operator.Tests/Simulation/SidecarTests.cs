@@ -28,6 +28,7 @@ public sealed class SidecarTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(1)]
     [InlineData(3)]
     public void A_corrected_spec_is_rolled_out_and_routing_no_longer_depends_on_the_operator(int replicas)
@@ -41,6 +42,7 @@ public sealed class SidecarTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.OperatorScenarios)]
     public void A_lost_member_is_replaced_while_all_agents_crash()
     {
         CrashAgents(replicas: 3);

@@ -76,6 +76,7 @@ public sealed class StaleViewTests
     /// normal run of this test, the operator writes the status up to about 160 times, including certificate updates.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorWalks)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

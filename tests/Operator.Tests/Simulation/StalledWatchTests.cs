@@ -36,7 +36,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_pod_is_not_restarted_while_the_cache_misses_the_deletion_of_its_PVC()
     {
         RunUntilRestartIsNext();
@@ -48,7 +48,7 @@ public sealed class StalledWatchTests : IDisposable
 
     /// <summary>A retry leaves the status unchanged, so no conflict reveals that the StoreCluster is stale.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_rejected_restart_is_not_retried_while_the_cache_misses_that_the_cluster_is_paused()
     {
         RunUntilRestartIsNext();
@@ -62,7 +62,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_pod_is_not_restarted_until_the_other_pods_can_be_read_from_the_API_server()
     {
         RunUntilRestartIsNext();
@@ -77,7 +77,7 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_voter_is_not_removed_while_the_cache_shows_a_terminating_voter_as_ready()
     {
         ApplyAndSettle(3);
@@ -102,9 +102,9 @@ public sealed class StalledWatchTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void A_new_member_is_not_restarted_if_its_StatefulSet_is_written_twice_before_its_pod_is_cached(
         bool hasDrifted
     )

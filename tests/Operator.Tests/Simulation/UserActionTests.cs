@@ -15,7 +15,7 @@ public sealed class UserActionTests
     const string Orders = Scenario.Cluster;
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Switching_to_Retain_while_paused_keeps_the_PVCs_when_the_StoreCluster_is_deleted()
     {
         using var simulation = CreateCluster(WithDeletePolicy(Scenario.Spec(3)));
@@ -30,7 +30,7 @@ public sealed class UserActionTests
     /// A change to the retention policy must be applied even while all other reconciliation is halted.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Switching_to_Retain_while_suspended_keeps_the_PVCs_when_the_StoreCluster_is_deleted()
     {
         using var simulation = CreateCluster(WithDeletePolicy(Scenario.Spec(3)));
@@ -46,10 +46,10 @@ public sealed class UserActionTests
     /// changes to the labels of the PVC template.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    [Tier2]
     public void Labels_that_are_removed_from_a_StatefulSet_are_restored(bool isOrphan, bool isOneLabel)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -76,10 +76,10 @@ public sealed class UserActionTests
     /// creating the CA indefinitely and make no other progress.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("persistentvolumeclaims")]
     [InlineData("pods")]
     [InlineData("secrets")]
-    [Tier2]
     public void A_cluster_label_that_is_removed_from_all_objects_of_a_kind_is_restored(string plural)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -108,7 +108,7 @@ public sealed class UserActionTests
 
     /// <summary>The PVCs of removed members are retained too.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Switching_to_Retain_after_scaling_down_keeps_all_PVCs_when_the_StoreCluster_is_deleted()
     {
         var storage = new StorageSpec
@@ -133,9 +133,9 @@ public sealed class UserActionTests
     /// After <c>kubectl delete pvc --all</c>, Kubernetes deletes each volume as soon as its pod stops.
     /// </summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("update")]
     [InlineData("suspend")]
-    [Tier2]
     public void Pods_are_not_stopped_for_an_update_or_suspension_while_their_PVCs_are_terminating(string action)
     {
         using var simulation = CreateCluster(Scenario.Spec(3));
@@ -185,7 +185,7 @@ public sealed class UserActionTests
 
     /// <summary>The storage quota stays at half of the old volume size until the volumes have been expanded.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Members_keep_their_quota_while_volume_expansion_is_rejected()
     {
         using var simulation = CreateCluster(SpecWithSize("1Gi"));
@@ -202,7 +202,7 @@ public sealed class UserActionTests
     /// Volumes never shrink, so neither the quota nor the volume of a replacement member gets smaller.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Reducing_the_storage_size_has_no_effect()
     {
         using var simulation = CreateCluster(SpecWithSize("8Gi"));
@@ -231,7 +231,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_raised_quota_is_capped_by_the_current_volume_size_if_expansion_is_rejected()
     {
         using var simulation = CreateCluster(SpecWithQuota("10Gi", "4Gi"));
@@ -299,7 +299,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Removing_the_bootstrap_section_after_a_restore_keeps_the_restored_data()
     {
         using var simulation = new Simulation();
@@ -370,9 +370,9 @@ public sealed class UserActionTests
 
     /// <summary>A single-member cluster has no quorum while the image is missing.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(1)]
     [InlineData(3)]
-    [Tier2]
     public void A_cluster_recovers_when_a_missing_default_image_is_corrected(int members)
     {
         const string MistypedImage = "localhost/store:typo",
@@ -445,7 +445,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_operator_that_cannot_read_the_Lease_takes_over_if_the_previous_operator_is_gone()
     {
         using var simulation = new Simulation();
@@ -545,7 +545,7 @@ public sealed class UserActionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_slow_learner_does_not_cause_repeated_status_writes()
     {
         using var simulation = CreateCluster(Scenario.Spec(1));

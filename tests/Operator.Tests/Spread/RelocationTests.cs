@@ -26,7 +26,7 @@ public sealed class RelocationTests : IDisposable
     IEnumerable<string?> Nodes => Status.Members!.Select(member => member.Node).Order();
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_node_that_a_replacement_leaves_empty_is_used_again()
     {
         Create(Scenario.Spec(3));
@@ -37,7 +37,7 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cordoned_node_is_reported_and_used_once_it_is_available()
     {
         Cordon("node-3", isCordoned: true);
@@ -51,9 +51,9 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(HealingSpec.Manual, SpreadSpec.Preferred, "NotSpread")]
     [InlineData(HealingSpec.Automatic, SpreadSpec.None, null)]
-    [Tier2]
     public void The_spec_can_turn_off_the_repair_or_the_check(string healing, string spread, string? degraded)
     {
         Cordon("node-3", isCordoned: true);
@@ -80,9 +80,9 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("b", null)]
     [InlineData("c", "NotSpread")]
-    [Tier2]
     public void A_crowded_zone_is_reported_only_if_there_are_enough_zones(string lastZone, string? degraded)
     {
         foreach (var (node, zone) in new[] { ("node-1", "a"), ("node-2", "a"), ("node-3", "b"), ("node-4", lastZone) })
@@ -108,9 +108,9 @@ public sealed class RelocationTests : IDisposable
 
     /// <summary>The free node looks available, but the scheduler does not use it, or uses no node at all.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void Attempts_that_do_not_help_end_and_become_rare(bool areAllNodesFull)
     {
         simulation.Kubernetes.UnschedulableNodes.Add("node-3");
@@ -123,7 +123,7 @@ public sealed class RelocationTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Scaling_down_removes_the_members_that_share_a_node()
     {
         Cordon("node-3", isCordoned: true);

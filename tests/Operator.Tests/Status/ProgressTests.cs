@@ -15,12 +15,12 @@ public sealed class ProgressTests
     const string Orders = Scenario.Cluster;
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(1, 1)]
     [InlineData(1, 2)]
     [InlineData(3, 1)]
     [InlineData(3, 2)]
     [InlineData(3, 3)]
-    [Tier2]
     public void Bootstrap_update_suspend_and_scaling_cause_no_warning_and_never_stall(int replicas, int seed)
     {
         using var simulation = new Simulation(seed);
@@ -56,7 +56,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_pod_fault_that_resolves_within_its_grace_period_causes_no_warning()
     {
         using var simulation = new Simulation();
@@ -82,11 +82,11 @@ public sealed class ProgressTests
         Assert.InRange(typeof(ConditionTypes).GetFields().Length, 1, 10);
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("image", nameof(Reason.ImagePullFailed))]
     [InlineData("class", nameof(Reason.ProvisioningFailed))]
     [InlineData("admission", nameof(Reason.PodRejected))]
     [InlineData("crash", nameof(Reason.CrashLooping))]
-    [Tier2]
     public void A_bootstrap_that_cannot_finish_stalls_with_its_cause_after_a_grace_period(string fault, string reason)
     {
         using var simulation = new Simulation();
@@ -140,7 +140,7 @@ public sealed class ProgressTests
     /// repeats the dry run, but the Stalled condition must not change.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Retries_neither_restart_the_grace_period_nor_clear_Stalled()
     {
         using var simulation = Serving();

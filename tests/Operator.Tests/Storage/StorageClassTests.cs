@@ -75,9 +75,9 @@ public sealed class StorageClassTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void A_missing_StorageClass_is_reported_and_can_be_corrected_because_no_data_exists_yet(bool recreate)
     {
         using var simulation = new Simulation();

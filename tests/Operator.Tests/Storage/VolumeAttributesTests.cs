@@ -25,7 +25,7 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_API_server_that_drops_the_field_is_reported_and_causes_no_hot_loop()
     {
         using var simulation = new Simulation();
@@ -60,7 +60,7 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_empty_StorageClass_name_is_set_on_the_PVCs_and_replaces_no_member()
     {
         using var simulation = new Simulation();

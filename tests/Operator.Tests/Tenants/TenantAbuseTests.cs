@@ -12,7 +12,7 @@ namespace Operator.Tests;
 public sealed class TenantAbuseTests
 {
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Retained_tenants_count_toward_the_maximum_of_a_namespace()
     {
         using var world = new TenantWorld(Allowing with { MaxPerNamespace = 2 });
@@ -125,7 +125,7 @@ public sealed class TenantAbuseTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_password_tenant_recovers_after_its_Secret_is_no_longer_reverted()
     {
         using var world = new TenantWorld(Allowing);

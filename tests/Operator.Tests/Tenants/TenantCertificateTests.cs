@@ -10,6 +10,7 @@ namespace Operator.Tests;
 public sealed class TenantCertificateTests
 {
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("TLS", "etcd/ca.crt", "etcd/tls.crt", "etcd/tls.key")]
     [InlineData("EtcdClient", "etcd/etcd-client-ca.crt", "etcd/etcd-client.crt", "etcd/etcd-client.key")]
     [InlineData(
@@ -18,7 +19,6 @@ public sealed class TenantCertificateTests
         "etcd-apiserver-etcd-client/tls.crt",
         "etcd-apiserver-etcd-client/tls.key"
     )]
-    [Tier2]
     public void The_Secrets_have_exactly_the_entries_of_their_format(string format, string ca, string crt, string key)
     {
         using var world = new TenantWorld(Allowing);
@@ -76,7 +76,7 @@ public sealed class TenantCertificateTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Emptying_the_CA_Secret_invalidates_the_old_certificates_and_issues_new_ones()
     {
         using var world = new TenantWorld(Allowing);
@@ -106,9 +106,9 @@ public sealed class TenantCertificateTests
 
     /// <summary>A restore reverts the store's copy, and a standby's Secret misses the replacement.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void A_replaced_CA_does_not_return_from_an_outdated_copy(bool isStoreOutdated)
     {
         using var world = new TenantWorld(Allowing);

@@ -52,9 +52,9 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void Reverting_the_spec_cancels_the_move_after_a_crash_at_any_write(bool isFenced)
     {
         var writes = 1;
@@ -91,7 +91,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_change_to_a_third_cluster_cancels_the_first_move()
     {
         AddCluster("third");
@@ -101,7 +101,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_revert_after_the_promotion_moves_the_tenant_back()
     {
         Hold(isFenced: true);
@@ -126,7 +126,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Deleting_the_target_during_the_switchover_resumes_the_source()
     {
         Hold(isFenced: true);
@@ -137,9 +137,9 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(false)]
     [InlineData(true)]
-    [Tier2]
     public void Deleting_the_source_never_deletes_the_copy(bool isPromoted)
     {
         Hold(isFenced: true);
@@ -154,11 +154,11 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(StoreTenantSpec.Retain, false, Cluster)]
     [InlineData(StoreTenantSpec.Retain, true, Target)]
     [InlineData(StoreTenantSpec.Delete, false, null)]
     [InlineData(StoreTenantSpec.Delete, true, null)]
-    [Tier2]
     public void Deleting_the_StoreTenant_leaves_at_most_one_copy(string policy, bool isPromoted, string? retainedIn)
     {
         Hold(isFenced: true);
@@ -172,9 +172,9 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(ProblemReason.SourceNotReady, 2)]
     [InlineData(ProblemReason.HashMismatch, 1)]
-    [Tier2]
     public void A_failed_switchover_is_repeated_once_a_minute_unless_the_copy_differs(ProblemReason reason, int tries)
     {
         Moves.SwitchoverFailure = reason;
@@ -191,7 +191,7 @@ public sealed class TenantMoveTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_target_without_room_is_reported_and_the_move_continues_when_it_has_room()
     {
         Moves.Rejection = new(8, "the target has room for only 1.0 MiB");

@@ -96,7 +96,7 @@ public sealed class TenantTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Retained_data_is_found_only_by_the_same_name_and_only_with_new_credentials()
     {
         using var world = new TenantWorld(Allowing);
@@ -141,7 +141,7 @@ public sealed class TenantTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Switching_to_Retain_releases_a_resource_whose_cluster_is_down()
     {
         using var world = new TenantWorld(Allowing);
@@ -161,12 +161,12 @@ public sealed class TenantTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("tenant", "TenantConflict")]
     [InlineData("user", "TenantConflict")]
     [InlineData("Secret", "ResourceConflict")]
     [InlineData("Service", "ResourceConflict")]
     [InlineData("CA", "ResourceConflict")]
-    [Tier2]
     public void What_belongs_to_others_is_never_changed(string existing, string reason)
     {
         using var world = new TenantWorld(Allowing);
@@ -199,7 +199,7 @@ public sealed class TenantTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Deleted_objects_are_repaired_and_the_password_follows_the_Secret()
     {
         using var world = new TenantWorld(Allowing);
@@ -237,7 +237,7 @@ public sealed class TenantTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Changing_usage_causes_few_writes_and_a_nearly_full_tenant_is_degraded()
     {
         using var world = new TenantWorld(Allowing);
@@ -262,7 +262,7 @@ public sealed class TenantTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_tenant_that_the_cluster_has_lost_is_not_recreated_until_its_StoreTenant_is()
     {
         using var world = new TenantWorld(Allowing);
@@ -309,9 +309,9 @@ public sealed class TenantTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void Setup_completes_after_a_crash_at_any_write(bool before)
     {
         using var world = new TenantWorld(Allowing with { MaxPerNamespace = 12 });

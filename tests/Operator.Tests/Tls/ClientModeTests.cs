@@ -43,9 +43,9 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(Mutual)]
     [InlineData(Server)]
-    [Tier2]
     public void TLS_can_be_enabled_and_disabled_again_without_client_failures(string mode)
     {
         Start(Plaintext);
@@ -67,9 +67,9 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(Plaintext, Mutual)]
     [InlineData(Mutual, Plaintext)]
-    [Tier2]
     public void A_second_change_during_the_rolling_update_waits_until_all_members_are_Permissive(
         string first,
         string last
@@ -89,7 +89,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_change_that_is_reverted_during_the_rolling_update_does_not_affect_the_client()
     {
         Start(Plaintext);
@@ -110,7 +110,7 @@ public sealed class ClientModeTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_plaintext_cluster_gets_its_certificates_from_cert_manager_when_TLS_is_turned_on()
     {
         simulation.InstallCertManager();

@@ -50,7 +50,7 @@ public sealed class ClientOverlapTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Without_confirmation_the_rotation_continues_when_the_overlap_ends()
     {
         var old = Rotate(new TlsSpec { CAOverlapSeconds = 2 * 86_400 });
@@ -62,7 +62,7 @@ public sealed class ClientOverlapTests : IDisposable
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Server_certificates_that_are_renewed_during_the_overlap_come_from_the_old_CA()
     {
         var old = Rotate(new TlsSpec());

@@ -34,7 +34,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_request_that_comes_with_the_image_waits_for_the_rolling_update()
     {
         using var world = new UpgradeWorld();
@@ -45,12 +45,12 @@ public sealed class FinalizationTests
 
     /// <summary>All members support the new level in each case, so the store would accept the request.</summary>
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("a rollback awaits its window")]
     [InlineData("another image is being checked")]
     [InlineData("another default image awaits its window")]
     [InlineData("an update was rolled back")]
     [InlineData("the spec is invalid")]
-    [Tier2]
     public void Nothing_is_finalized_while(string obstacle)
     {
         using var world = new UpgradeWorld();
@@ -66,7 +66,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void The_delay_outlasts_restarts_of_the_operator_and_of_a_member()
     {
         using var world = new UpgradeWorld();
@@ -82,9 +82,9 @@ public sealed class FinalizationTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void The_delay_starts_over_after_a_suspension_or_another_image(bool isSuspended)
     {
         using var world = new UpgradeWorld();
@@ -109,7 +109,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_rejected_finalization_is_reported_and_retried_and_blocks_nothing_else()
     {
         using var world = new UpgradeWorld().SetImage(Next).Settle();
@@ -127,7 +127,7 @@ public sealed class FinalizationTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_shadow_is_upgraded_and_finalized()
     {
         using var world = Finalized(

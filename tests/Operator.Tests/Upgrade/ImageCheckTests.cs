@@ -39,7 +39,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void Members_are_replaced_recreated_and_added_with_the_previous_image_while_one_is_rejected()
     {
         using var world = Finalized().SetImage(Previous).Run(30);
@@ -52,10 +52,10 @@ public sealed class ImageCheckTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData("ImagePullBackOff", nameof(Reason.ImagePullFailed))]
     [InlineData("ContainerCreating", nameof(UpgradeReasons.CheckingImage))]
     [InlineData(null, nameof(UpgradeReasons.ImageCheckFailed))]
-    [Tier2]
     public void An_image_that_cannot_be_checked_restarts_nothing_until_a_new_check_passes(
         string? waiting,
         string reason
@@ -74,7 +74,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_rejected_check_pod_is_reported_and_the_check_can_be_skipped()
     {
         using var world = new UpgradeWorld();
@@ -91,7 +91,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_cluster_that_is_down_because_of_its_image_accepts_only_a_compatible_one()
     {
         using var world = Finalized((_, spec) => spec with { Replicas = 1 });
@@ -106,7 +106,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void An_accepted_image_is_checked_again_after_a_finalization_outside_the_operator()
     {
         using var world = new UpgradeWorld().SetImage(Next).Settle();
@@ -120,7 +120,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_failed_update_is_not_rolled_back_to_an_image_that_cannot_read_the_data()
     {
         using var world = new UpgradeWorld();
@@ -139,7 +139,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_finalized_cluster_rejects_the_default_image_of_an_older_operator_and_adopts_a_later_one()
     {
         using var world = new UpgradeWorld().Update(update => update with { AutoFinalizeAfterSeconds = 0 });
@@ -155,7 +155,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_suspended_cluster_runs_no_check_and_resumes_with_the_previous_image()
     {
         using var world = Finalized().SetImage(Previous).Run(30);
@@ -167,9 +167,9 @@ public sealed class ImageCheckTests
     }
 
     [Theory]
+    [Soak(Shard.OperatorScenarios)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public void A_rejected_image_stays_rejected_when_the_status_is_lost(bool membersRestart)
     {
         using var world = Finalized().SetImage(Previous).Run(30);
@@ -185,7 +185,7 @@ public sealed class ImageCheckTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.OperatorScenarios)]
     public void A_rejected_image_is_rolled_out_after_a_backup_from_before_the_finalization_is_restored()
     {
         using var world = Finalized(

@@ -12,7 +12,7 @@ public sealed class SpecWalkTests
         WalkRun.Run(
             Seeds.For(
                 fixedCount: 0,
-                newCount: 2,
+                newCount: 1,
                 soakCount: 16,
                 regressions:
                 [

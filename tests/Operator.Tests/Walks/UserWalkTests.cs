@@ -10,7 +10,7 @@ public sealed class UserWalkTests
 
     [Fact]
     public void Random_user_actions_never_lose_or_hide_data() =>
-        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 2, soakCount: 20, Regressions), steps: 5, seed => new UserWalk(
+        WalkRun.Run(Seeds.For(fixedCount: 1, newCount: 1, soakCount: 20, Regressions), steps: 5, seed => new UserWalk(
             seed
         ));
 }

@@ -120,6 +120,7 @@ public sealed partial class HostileLocationTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Thousands_of_invalid_manifests_are_read_once_and_summarized_in_a_few_lines()
     {
         const int Count = 2_000;

@@ -70,6 +70,7 @@ public sealed class AgentEncryptionTests : IAsyncLifetime
 
     /// <summary>Every version of the operator passes these flags if spec.backup.unencrypted is true.</summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task The_agent_of_a_StoreCluster_starts_an_unencrypted_location_without_the_flag()
     {
         using var certificates = new ClusterCertificates();

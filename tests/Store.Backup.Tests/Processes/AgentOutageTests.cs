@@ -18,6 +18,7 @@ public sealed class AgentOutageTests : IDisposable
 
     /// <summary>The first backup after the outage is an incremental one, or a full one if that is due.</summary>
     [Theory]
+    [Soak(Shard.Backups)]
     [InlineData("6h")]
     [InlineData("3s")]
     public async Task A_time_at_which_no_agent_ran_can_be_restored(string fullInterval)

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Store.Backup.Tests;
 
-[Tier2]
+[Soak(Shard.Backups)]
 public sealed class AgentTakeoverTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-takeover-");

@@ -157,6 +157,7 @@ public sealed class AgentTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_restore_verification_runs_on_request_although_none_is_scheduled()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -177,6 +178,7 @@ public sealed class AgentTests : IDisposable
 
     /// <summary>Simulates a pod that restarts more than once per restore verification interval.</summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task The_last_restore_verification_result_survives_an_agent_restart()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -218,6 +220,7 @@ public sealed class AgentTests : IDisposable
     /// pod out of service.
     /// </summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_key_file_that_is_added_or_corrected_later_is_loaded_without_a_restart()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -308,6 +311,7 @@ public sealed class AgentTests : IDisposable
 
     /// <summary>Simulates a container that is killed and restarted.</summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_restore_with_the_once_flag_restarts_if_interrupted_and_does_nothing_if_complete()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -461,6 +465,7 @@ public sealed class AgentTests : IDisposable
 
     /// <summary>Sends SIGKILL at random times. CrashTests covers a crash at every individual step.</summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Killing_the_agent_and_the_member_at_random_times_loses_no_listed_backup()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -528,6 +533,7 @@ public sealed class AgentTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task The_backup_chain_is_not_continued_after_the_data_directory_is_rolled_back()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -59,6 +59,7 @@ public sealed class ClonedMemberTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_recovered_member_continues_the_backup_set()
     {
         await using var lost = Member("lost");
@@ -75,6 +76,7 @@ public sealed class ClonedMemberTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_clone_with_a_key_does_not_stop_the_unencrypted_backups_of_production()
     {
         await using var production = Member("production");

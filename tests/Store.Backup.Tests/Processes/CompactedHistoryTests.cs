@@ -141,6 +141,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_large_restore_spans_several_revisions_and_skips_keys_attached_to_a_lease()
     {
         await using var agent = StartAgent();
@@ -169,6 +170,7 @@ public sealed class CompactedHistoryTests : IAsyncLifetime
     /// conflict in the second revision.
     /// </summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task An_aborted_restore_reports_the_revisions_that_it_has_written()
     {
         await using var agent = StartAgent();

@@ -19,6 +19,7 @@ public sealed partial class DamagedRestoreTests : IDisposable
     string Location => Path.Combine(directory.FullName, "backups");
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_damaged_incremental_backup_is_reported_with_the_previous_one_as_the_fallback()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -33,6 +34,7 @@ public sealed partial class DamagedRestoreTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_damaged_full_backup_is_reported_by_object_name_with_the_older_one_as_the_fallback()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -66,6 +66,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task An_earlier_backup_set_is_exported_above_the_revisions_of_a_later_one()
     {
         await using (var first = await LoopbackCluster.StartAsync(Product.Store, 1, Token))
@@ -99,6 +100,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_tenant_is_exported_as_its_clients_see_it()
     {
         await using (var cluster = await TenantCluster.StartAsync(1, tls: false, Token))

@@ -75,6 +75,7 @@ public sealed class FormerBackupSetTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_search_continues_before_the_revisions_that_were_erased_while_the_agent_was_stopped()
     {
         await using var member = await MemberProcess.StartSingleAsync();

@@ -14,6 +14,7 @@ public sealed class MonitoringTests : IDisposable
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-monitoring-");
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Every_dashboard_query_returns_data()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

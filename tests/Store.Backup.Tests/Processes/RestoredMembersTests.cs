@@ -13,6 +13,7 @@ public sealed class RestoredMembersTests : IDisposable
     string Location => Path.Combine(directory.FullName, "backups");
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Members_restored_without_the_cluster_flags_do_not_start_as_separate_clusters()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -33,6 +34,7 @@ public sealed class RestoredMembersTests : IDisposable
     /// The member has not applied any entries, so the cluster membership is recorded only in its Raft log.
     /// </summary>
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_new_member_that_was_stopped_before_its_peers_started_can_restart()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -89,6 +91,7 @@ public sealed class RestoredMembersTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_restore_from_the_parent_directory_reports_the_correct_location()
     {
         await BackUpAsync(TestContext.Current.CancellationToken);
@@ -101,6 +104,7 @@ public sealed class RestoredMembersTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task An_agent_reports_its_role_and_the_endpoint_of_an_unreachable_member()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

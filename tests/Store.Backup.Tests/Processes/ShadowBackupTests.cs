@@ -45,6 +45,7 @@ public sealed class ShadowBackupTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task Each_restore_of_etcd_starts_a_backup_set_and_the_earlier_ones_can_be_exported()
     {
         await using var shadow = await LoopbackShadow.CreateAsync();
@@ -92,6 +93,7 @@ public sealed class ShadowBackupTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task The_recovery_window_ends_when_the_shadow_loses_etcd()
     {
         await using var shadow = await LoopbackShadow.CreateAsync();

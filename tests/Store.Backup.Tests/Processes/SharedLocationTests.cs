@@ -45,6 +45,7 @@ public sealed class SharedLocationTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_recreated_cluster_does_not_overwrite_the_backups_of_its_predecessor()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -67,6 +68,7 @@ public sealed class SharedLocationTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Backups)]
     public async Task A_new_member_starts_empty_only_if_the_location_has_no_backups()
     {
         var cancellationToken = TestContext.Current.CancellationToken;

@@ -33,6 +33,7 @@ public sealed class StandbyBackupTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_standby_that_rejoins_does_not_continue_the_chain_of_its_discarded_history()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -25,6 +25,7 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
     LoopbackCluster Members => Cluster.Members;
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Tenants_survive_when_all_members_are_killed()
     {
         var expected = await ChangeAsync();
@@ -39,6 +40,7 @@ public sealed class TenantDurabilityTests(TenantDurabilityTests.Fixture source)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Tenants_reach_a_member_through_a_Raft_snapshot()
     {
         var lagging = Members[2];

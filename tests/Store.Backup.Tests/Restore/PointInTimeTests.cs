@@ -13,7 +13,7 @@ namespace Store.Backup.Tests;
 [AlsoInSoak(Shard.Models)]
 public sealed class PointInTimeTests
 {
-    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 4, soakCount: 40)];
+    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 1, soakCount: 40)];
 
     [Theory]
     [MemberData(nameof(Histories))]

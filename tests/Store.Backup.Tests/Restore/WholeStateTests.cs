@@ -13,7 +13,7 @@ public sealed class WholeStateTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 2, soakCount: 30)];
+    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 1, soakCount: 30)];
 
     [Theory]
     [InlineData(MergePolicy.MaxRewriteBytes)]

@@ -55,6 +55,7 @@ public sealed class TenantRewindTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task The_compaction_key_is_left_alone_and_a_repeated_token_starts_nothing()
     {
         var client = await Cluster.CreateTenantAsync("token");
@@ -99,6 +100,7 @@ public sealed class TenantRewindTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task A_restore_survives_the_loss_of_the_leader_and_its_partial_states_are_never_restored()
     {
         var client = await Cluster.CreateTenantAsync("killed");
@@ -166,6 +168,7 @@ public sealed class TenantRewindTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task A_restore_whose_backup_disappears_is_rolled_back()
     {
         var client = await Cluster.CreateTenantAsync("lost");

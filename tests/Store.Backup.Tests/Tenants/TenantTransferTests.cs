@@ -54,6 +54,7 @@ public sealed class TenantTransferTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task An_import_that_cannot_succeed_changes_nothing()
     {
         var source = await Cluster.CreateTenantAsync("source");
@@ -93,6 +94,7 @@ public sealed class TenantTransferTests(TenantClusterFixture fixture)
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task An_interrupted_import_keeps_the_tenant_fenced_until_it_is_repeated()
     {
         var (source, target) = (await Cluster.CreateTenantAsync("mixed"), await Cluster.CreateRoleTenantAsync("role"));

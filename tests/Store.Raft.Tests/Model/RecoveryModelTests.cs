@@ -27,6 +27,7 @@ public sealed class RecoveryModelTests(ITestOutputHelper output)
 
     /// <summary>Each case stays within bounds for which the complete protocol is checked above.</summary>
     [Theory]
+    [Soak(Shard.Models)]
     [InlineData("NO_FENCE_MARGIN TERMS=1", OneLeaderPerTerm)]
     [InlineData("NO_SECOND_FENCE_INCREMENT VOTERS=5 TERMS=1", OneLeaderPerTerm)]
     [InlineData("NO_PRE_VOTE_TERM VOTERS=5 TERMS=2 CAMPAIGNS=3", OneLeaderPerTerm)]
@@ -43,6 +44,7 @@ public sealed class RecoveryModelTests(ITestOutputHelper output)
 
     /// <summary>Two leaders need four log losses, which is beyond the model. RecoveryTests has that case.</summary>
     [Fact]
+    [Soak(Shard.Models)]
     public async Task A_member_recovers_into_an_earlier_term_if_a_recovery_skips_terms() =>
         Assert.Equal(
             "TermIsRestored",
@@ -59,6 +61,7 @@ public sealed class RecoveryModelTests(ITestOutputHelper output)
         Assert.Equal(LeaderCompleteness, await FindViolationAsync("NO_FENCING VOTERS=5", optimize: true));
 
     [Theory]
+    [Soak(Shard.Models)]
     [InlineData("REACH_RECOVERED_HELPS")]
     [InlineData("REACH_SECOND_RECOVERY TERMS=5 CAMPAIGNS=1 LOSSES=2")]
     [InlineData("REACH_LATE_VOTE")]

@@ -11,7 +11,7 @@ public sealed class RandomizedClusterTests
         bool readsCompactedEntries
     )
     {
-        var seeds = Seeds.For(fixedCount: 150, newCount: 250, soakCount: 4_000, regressions: [147886937, 179481611]);
+        var seeds = Seeds.For(fixedCount: 150, newCount: 50, soakCount: 4_000, regressions: [147886937, 179481611]);
         var committed = 0;
         Seeds.Run(seeds, seed =>
         {

@@ -112,6 +112,7 @@ public sealed class ClaimedAddressTests
     /// that callers claimed in order to handle this case.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_member_with_a_stale_address_for_the_leader_still_responds_to_the_leader()
     {
         // Member 0 reaches member 1 through the port of the proxy.

@@ -68,6 +68,7 @@ public sealed class MemoryAttackTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Chunked_watch_requests_whose_responses_are_never_read_use_bounded_memory()
     {
         const int MaxChunks = 2_000;

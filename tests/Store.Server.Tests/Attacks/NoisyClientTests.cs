@@ -49,6 +49,7 @@ public sealed class NoisyClientTests
     /// election.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Requests_that_arrive_while_a_page_is_being_rendered_share_the_next_rendering()
     {
         var renderCount = 0;
@@ -71,6 +72,7 @@ public sealed class NoisyClientTests
 
     /// <summary>Each open watch stream uses tens of kilobytes of memory.</summary>
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData("one byte of a request")]
     [InlineData("an unauthenticated request")]
     [InlineData("a request from a user")]
@@ -113,6 +115,7 @@ public sealed class NoisyClientTests
     /// An Observe call no longer counts as a pending request once it has been fully received and authorized.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_connection_supports_thousands_of_observers_whose_requests_arrive_in_fragments()
     {
         const int StreamCount = 3_000;
@@ -235,6 +238,7 @@ public sealed class NoisyClientTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Authentication_timing_does_not_reveal_whether_a_user_exists()
     {
         await using var store = await AuthEnabledStore.StartAsync("--bcrypt-cost=11");
@@ -262,6 +266,7 @@ public sealed class NoisyClientTests
         );
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Failed_authentication_attempts_do_not_flood_the_log()
     {
         await using var store = await AuthEnabledStore.StartAsync();
@@ -277,6 +282,7 @@ public sealed class NoisyClientTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_client_that_never_reads_its_metrics_responses_does_not_block_other_scrapers()
     {
         await using var store = await MemberProcess.StartSingleAsync();
@@ -293,6 +299,7 @@ public sealed class NoisyClientTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_connection_has_at_most_one_metrics_request_in_flight()
     {
         await using var store = await MemberProcess.StartSingleAsync();

@@ -50,6 +50,7 @@ public sealed class RequestAmplificationTests
     /// message in memory.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Highly_compressed_requests_use_bounded_memory_while_they_wait_for_a_leader()
     {
         const int Requests = 400;
@@ -145,6 +146,7 @@ public sealed class RequestAmplificationTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Many_unfinished_JSON_requests_use_bounded_memory()
     {
         const int Connections = 100;
@@ -271,6 +273,7 @@ public sealed class RequestAmplificationTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task The_watchers_of_one_client_use_at_most_half_of_the_client_memory_budget()
     {
         const int KeyBytes = 1 << 20;

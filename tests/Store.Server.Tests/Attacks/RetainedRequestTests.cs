@@ -27,6 +27,7 @@ public sealed class RetainedRequestTests : IAsyncLifetime
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData("/etcdserverpb.KV/Range")]
     [InlineData("/v3/kv/range")]
     public async Task The_headers_of_unfinished_requests_are_charged(string path)
@@ -45,6 +46,7 @@ public sealed class RetainedRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Rejected_requests_that_their_client_never_ends_are_charged()
     {
         var padding = "?".PadRight(4_000, 'q');
@@ -92,6 +94,7 @@ public sealed class RetainedRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_gateway_stream_does_not_keep_its_first_request()
     {
         var emptyRange = $"{{\"create_request\":{{\"key\":\"{new string('z', 2_000_000)}\",\"range_end\":\"YQ==\"}}}}";

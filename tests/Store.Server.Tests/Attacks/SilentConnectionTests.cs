@@ -50,6 +50,7 @@ public sealed class SilentConnectionTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Connections_that_go_idle_after_one_request_are_evicted_but_watch_connections_are_kept()
     {
         await using var store = await MemberProcess.StartSingleAsync(Budget);
@@ -70,6 +71,7 @@ public sealed class SilentConnectionTests : IDisposable
     /// authentication either, because that port serves health checks.
     /// </summary>
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Unauthorized_connections_and_idle_connections_to_the_peer_port_are_also_evicted(bool asMember)
@@ -90,6 +92,7 @@ public sealed class SilentConnectionTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_connection_that_sends_no_request_after_the_TLS_handshake_is_closed()
     {
         await using var store = await MemberProcess.StartSingleAsync(files.Flags("server"));

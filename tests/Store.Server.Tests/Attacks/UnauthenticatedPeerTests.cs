@@ -80,6 +80,7 @@ public sealed class UnauthenticatedPeerTests
 
     /// <summary>Regression test. Seven megabytes of pings used to consume 900 MB of memory.</summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task The_member_stops_reading_from_a_peer_that_does_not_read_its_responses()
     {
         const int MaxBytes = 1 << 20;

@@ -21,6 +21,7 @@ public sealed class UnreadResponseTests
 
     /// <summary>If the connection stayed open, each unread response would remain in memory indefinitely.</summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task The_metrics_port_closes_an_HTTP2_connection_that_has_a_zero_flow_control_window()
     {
         var port = Ports.Allocate();
@@ -61,6 +62,7 @@ public sealed class UnreadResponseTests
 
     /// <summary>Encoding them anyway would occupy the thread pool, and stall all other clients for seconds.</summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task The_unread_responses_of_a_closed_connection_are_not_encoded_to_their_end()
     {
         const int Requests = 100;
@@ -87,6 +89,7 @@ public sealed class UnreadResponseTests
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData("Leader")]
     [InlineData("Observe")]
     public async Task Unread_Leader_and_Observe_responses_are_aborted(string method)
@@ -109,6 +112,7 @@ public sealed class UnreadResponseTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Unread_snapshots_are_aborted_so_that_another_snapshot_can_proceed()
     {
         await using var store = await MemberProcess.StartSingleAsync("--client-io-timeout=1s");
@@ -129,6 +133,7 @@ public sealed class UnreadResponseTests
 
     /// <summary>Without a limit, each stream would hold three copies of the event.</summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_large_event_is_buffered_for_only_a_few_of_the_streams_that_do_not_read_it()
     {
         const int Streams = 150;

@@ -36,6 +36,7 @@ public sealed partial class EtcdLogTests
 
     /// <summary>Scheduled jobs and alerts search for these messages.</summary>
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Every_etcd_maintenance_and_failure_message_is_either_logged_or_has_a_documented_reason()
     {
         await using var cluster = await MaintenanceScenario.RunAsync(Product.Store, Token);

@@ -110,6 +110,7 @@ public sealed partial class EtcdMetricTests
     }
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Both_database_sizes_shrink_after_deletion_compaction_and_defragmentation()
     {
         await using var store = await MemberProcess.StartSingleAsync();
@@ -142,6 +143,7 @@ public sealed partial class EtcdMetricTests
     /// are revoked because they expired.
     /// </summary>
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Every_member_counts_all_leases_and_the_bytes_of_all_puts()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);

@@ -29,6 +29,7 @@ public sealed class EtcdParityTests
 
     /// <summary>The replacement has the same peer URL, and Bitnami's entrypoint waits for the message.</summary>
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
     public async Task A_member_that_was_replaced_logs_an_ID_mismatch(Product product)
@@ -61,6 +62,7 @@ public sealed class EtcdParityTests
 
     /// <summary>A replaced member gets only this evidence if it cannot reach the others.</summary>
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
     public async Task A_member_at_the_address_of_another_logs_an_ID_mismatch(Product product)
@@ -83,6 +85,7 @@ public sealed class EtcdParityTests
     }
 
     [Theory]
+    [Soak(Shard.Compatibility)]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
     public async Task A_member_starts_with_a_copy_of_its_WAL_in_the_member_directory(Product product)

@@ -3,7 +3,7 @@ using Xunit;
 namespace Store.Server.Tests;
 
 /// <summary>Compares the values of etcd's metrics on real etcd and on the store.</summary>
-[Tier2]
+[Soak(Shard.Compatibility)]
 public sealed class MetricValueTests(ITestOutputHelper output)
 {
     const string Applied = "etcd_server_proposals_applied_total";

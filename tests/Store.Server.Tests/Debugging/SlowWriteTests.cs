@@ -40,6 +40,7 @@ public sealed class SlowWriteTests
     /// Simulates CPU throttling, in which the delay is not caused by a client, the disk or another member.
     /// </summary>
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_process_pause_is_identified_as_the_cause()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
@@ -85,6 +86,7 @@ public sealed class SlowWriteTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task With_unresponsive_followers_a_put_waits_for_other_members_and_then_for_an_election()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
@@ -116,6 +118,7 @@ public sealed class SlowWriteTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_lost_peer_connection_is_logged_once()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
@@ -144,6 +147,7 @@ public sealed class SlowWriteTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task The_debug_command_reports_a_suspended_member()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

@@ -22,6 +22,7 @@ public sealed class QueuedLargeRequestTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Waiting_requests_that_fit_into_the_memory_of_their_client_all_succeed() =>
         Assert.Empty(await PutWhileBlockedAsync("256MiB", count: 170, valueBytes: 3 * Window));
 
@@ -34,6 +35,7 @@ public sealed class QueuedLargeRequestTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Waiting_requests_do_not_count_as_partially_sent()
     {
         // The connection is throttled only after the client has also exceeded its limit on concurrent requests.
@@ -43,6 +45,7 @@ public sealed class QueuedLargeRequestTests
 
     /// <summary>Unlike a gRPC library, this client also sends the data of requests that were rejected.</summary>
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(false, 3 * Window)]
     [InlineData(true, 3 * Window)]
     [InlineData(true, Window)]
@@ -70,6 +73,7 @@ public sealed class QueuedLargeRequestTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Unread_responses_count_against_the_next_requests_of_their_client()
     {
         await using var store = await StartAsync("256MiB");

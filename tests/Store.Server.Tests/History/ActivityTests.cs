@@ -95,6 +95,7 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task The_deletions_of_a_queue_do_not_fill_the_page_and_its_last_group_names_only_what_it_restores()
     {
         for (var i = 0; i < 3 * ActivityPage.MaxDivisions; i++)
@@ -219,6 +220,7 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task Pages_list_every_group_once_and_do_not_split_a_namespace_deletion()
     {
         for (var i = 0; i < 7; i++)
@@ -298,6 +300,7 @@ public sealed class ActivityTests(ConsoleMember member) : IClassFixture<ConsoleM
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task Usage_finds_the_largest_of_more_prefixes_than_it_keeps()
     {
         await Root.PutAsync("/many/0000-large/a", new string('x', 100));

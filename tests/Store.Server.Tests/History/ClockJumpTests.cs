@@ -7,7 +7,7 @@ using static Store.Server.Tests.AuthEnabledStore;
 namespace Store.Server.Tests;
 
 /// <summary>Tests a real member whose wall clock is changed with libfaketime while it runs.</summary>
-[Tier2]
+[Soak(Shard.History)]
 public sealed class ClockJumpTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -15,6 +15,7 @@ public sealed class EraseHistoryTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Soak(Shard.History)]
     [InlineData("put", "key", "rotated")]
     [InlineData("del", "key")]
     public async Task An_erased_secret_cannot_be_read_and_leaves_the_database_files_of_every_member(

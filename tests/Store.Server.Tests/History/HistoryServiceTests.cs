@@ -181,6 +181,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task A_large_deleted_prefix_is_restored_in_one_revision_without_its_leased_keys()
     {
         const int keys = 3_000;
@@ -209,6 +210,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task A_restore_that_exceeds_the_memory_limit_is_rejected_before_it_writes()
     {
         await using var small = await AuthEnabledStore.StartAsync("--max-read-response-bytes=1048576");
@@ -359,6 +361,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task A_restore_is_atomic_under_concurrent_writes()
     {
         var keys = Enumerable.Range(0, 20).Select(i => $"b/{i:d2}").ToList();

@@ -28,6 +28,7 @@ public sealed class RoutineMaintenanceTests
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task The_runbook_for_a_full_quota_resumes_writes_and_keeps_recent_history()
     {
         const long QuotaBytes = 4_000_000;
@@ -53,6 +54,7 @@ public sealed class RoutineMaintenanceTests
 
     /// <summary>etcd's alert fires if less than half of the database is in use.</summary>
     [Fact]
+    [Soak(Shard.History)]
     public async Task Retained_history_is_not_fragmentation_but_erased_history_is_until_a_defragmentation()
     {
         await using var member = await MemberProcess.StartSingleAsync();
@@ -73,6 +75,7 @@ public sealed class RoutineMaintenanceTests
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task The_history_of_a_tenant_is_not_fragmentation()
     {
         await using var cluster = await TenantCluster.StartAsync(1, tls: false, Token);

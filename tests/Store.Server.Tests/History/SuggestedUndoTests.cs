@@ -65,6 +65,7 @@ public sealed class SuggestedUndoTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Each_command_of_a_random_summary_restores_exactly_the_keys_of_its_group()
     {
         var restored = 0;

@@ -193,6 +193,7 @@ public sealed class TenantHistoryTests(TenantHistoryTests.Member member) : IClas
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task A_tenant_can_restore_more_keys_than_fit_into_one_slice()
     {
         var own = await Cluster.CreateTenantAsync("large", new() { WriteBytesPerSecond = -1 });

@@ -56,6 +56,7 @@ public sealed class ReturnToEtcdTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Migration)]
     [InlineData(0)]
     [InlineData(5_000_000_000)]
     public async Task Etcd_starts_above_the_revision_of_any_snapshot(long earlierBump)

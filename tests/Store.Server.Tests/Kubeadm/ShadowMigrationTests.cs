@@ -20,6 +20,7 @@ public sealed class ShadowMigrationTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
+    [Soak(Shard.Migration)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_migration_continues_the_history_and_the_backup_set_of_a_killed_shadow(bool hasGap)

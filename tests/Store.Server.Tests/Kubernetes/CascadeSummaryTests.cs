@@ -17,6 +17,7 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
         Encrypted = "k8s:enc:aesgcm:v1:one:...";
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task A_CRD_includes_its_objects_and_their_dependents_in_all_namespaces()
     {
         var client = await member.Cluster.CreateTenantAsync("definition");
@@ -69,6 +70,7 @@ public sealed class CascadeSummaryTests(ConsoleMember member) : IClassFixture<Co
     }
 
     [Fact]
+    [Soak(Shard.History)]
     public async Task The_undo_of_too_many_cluster_scoped_causes_to_name_selects_their_types()
     {
         var client = await member.Cluster.CreateTenantAsync("many");

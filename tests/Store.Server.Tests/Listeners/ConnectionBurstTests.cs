@@ -11,6 +11,7 @@ public sealed class ConnectionBurstTests(ITestOutputHelper output)
     static readonly int Connections = Selection.Size(normal: 1200, soak: 8000);
 
     [Fact]
+    [Soak(Shard.Hostile)]
     public Task All_connections_in_a_burst_are_served() => BurstAsync();
 
     /// <summary>

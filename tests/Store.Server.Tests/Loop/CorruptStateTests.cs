@@ -32,6 +32,7 @@ public sealed class CorruptStateTests
     }
 
     [Theory]
+    [Soak(Shard.Integrity)]
     [InlineData(Detector.ContentComparison, false)]
     [InlineData(Detector.ContentComparison, true)]
     [InlineData(Detector.MvccCompaction, false)]

@@ -44,6 +44,7 @@ public sealed class LargeCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task A_revocation_that_is_interrupted_by_a_kill_is_completed_at_one_revision()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);

@@ -10,7 +10,7 @@ namespace Store.Server.Tests;
 /// <summary>
 /// Runs a real kube-apiserver, without nodes or controllers, on a member that is above its state limit.
 /// </summary>
-[Tier2]
+[Soak(Shard.Memory)]
 public sealed class FullKubernetesTests
 {
     const string ConfigMaps = "api/v1/namespaces/default/configmaps";

@@ -31,6 +31,7 @@ public sealed class SmallBudgetTests
     }
 
     [Theory]
+    [Soak(Shard.Memory)]
     [InlineData("--snapshot-catchup-entries=5000")]
     [InlineData("--snapshot-catchup-entries=0", "--snapshot-catchup-bytes=0")]
     public async Task A_member_that_cannot_catch_up_names_a_budget_and_does_not_limit_the_others(params string[] flags)
@@ -54,6 +55,7 @@ public sealed class SmallBudgetTests
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task A_member_does_not_join_a_cluster_that_it_would_make_full()
     {
         await using var cluster = await StartAsync(LargeBudget);
@@ -72,6 +74,7 @@ public sealed class SmallBudgetTests
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task Mixed_budgets_reject_writes_at_the_smallest_limit_until_that_budget_is_raised()
     {
         await using var cluster = await StartAsync(LargeBudget, LargeBudget, SmallBudget);

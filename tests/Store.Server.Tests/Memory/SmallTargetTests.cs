@@ -51,6 +51,7 @@ public sealed class SmallTargetTests
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task A_shadow_does_not_fence_etcd_if_history_fills_one_of_its_followers()
     {
         await using var shadow = await LoopbackShadow.CreateAsync(size: 3);
@@ -69,6 +70,7 @@ public sealed class SmallTargetTests
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task A_tenant_is_not_fenced_if_it_would_exceed_its_memory_allowance_at_the_target()
     {
         await using var source = await TenantCluster.StartAsync(1, tls: false, Token, LargeBudget);
@@ -86,6 +88,7 @@ public sealed class SmallTargetTests
     }
 
     [Fact]
+    [Soak(Shard.Memory)]
     public async Task An_import_that_does_not_fit_leaves_the_keys_of_the_tenant()
     {
         await using var source = await MemberProcess.StartSingleAsync(SmallBudget);

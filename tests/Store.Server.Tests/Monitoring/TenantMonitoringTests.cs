@@ -82,6 +82,7 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task The_number_of_series_is_bounded_and_a_full_tenant_replaces_an_idle_one()
     {
         for (var i = 0; i < TenantActivity.MaxExported + 5; i++)
@@ -98,6 +99,7 @@ public sealed partial class TenantMonitoringTests(TenantMonitoringTests.Member m
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public void Tenants_near_their_limits_do_not_displace_the_busiest_and_similar_tenants_keep_their_places()
     {
         RankedTenant[] tenants =

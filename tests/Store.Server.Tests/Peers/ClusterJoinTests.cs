@@ -23,6 +23,7 @@ public sealed class ClusterJoinTests
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(Predecessor.None)]
     [InlineData(Predecessor.NeverStarted)]
     [InlineData(Predecessor.Started)]

@@ -69,6 +69,7 @@ public sealed class OneWayNetworkTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_leader_that_cannot_be_dialed_accepts_writes_and_lease_renewals(bool useTls)
@@ -79,6 +80,7 @@ public sealed class OneWayNetworkTests : IDisposable
     }
 
     [Fact]
+    [Soak(Shard.Members)]
     public async Task Members_keep_serving_when_a_firewall_starts_dropping_traffic_in_one_direction()
     {
         await using var cluster = await StartAsync(0, spare: 3);
@@ -91,6 +93,7 @@ public sealed class OneWayNetworkTests : IDisposable
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_member_that_cannot_be_dialed_receives_a_snapshot(bool useTls)

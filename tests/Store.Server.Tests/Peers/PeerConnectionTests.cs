@@ -62,7 +62,7 @@ public sealed class PeerConnectionTests
 
     /// <summary>TCP alone takes about 15 minutes to detect that the connection is dead.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task An_unresponsive_RPC_connection_is_replaced()
     {
         await using var cluster = await StartAsync(0, spare: 3);
@@ -77,7 +77,7 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task An_RPC_uses_the_reachable_URL_of_a_member_with_multiple_peer_URLs()
     {
         await using var cluster = await StartAsync(0, spare: 2);
@@ -129,7 +129,7 @@ public sealed class PeerConnectionTests
     /// would stop.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task Dialing_an_unresponsive_member_throws_an_IO_error_instead_of_a_cancellation()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
@@ -170,7 +170,7 @@ public sealed class PeerConnectionTests
     /// The listener simulates a proxy whose backend is down, which accepts each connection and then closes it.
     /// </summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task An_unreachable_member_is_redialed_with_exponential_backoff()
     {
         await using var cluster = await StartAsync(0, spare: 2);
@@ -206,7 +206,7 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task A_new_member_joins_after_the_log_was_truncated()
     {
         await using var cluster = await StartAsync(1, spare: 1);

@@ -62,7 +62,7 @@ public sealed class StoreNodeTests
 
     /// <summary>Both puts wait for a quorum and are applied in the same batch.</summary>
     [Fact]
-    [Tier2]
+    [Soak(Shard.Members)]
     public async Task Each_put_records_the_time_at_which_its_own_entry_was_persisted()
     {
         // A long election timeout prevents the leader from stepping down before it receives both puts.
@@ -225,9 +225,9 @@ public sealed class StoreNodeTests
     }
 
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(true)]
     [InlineData(false)]
-    [Tier2]
     public async Task A_leader_is_removed_after_it_transfers_leadership(bool removesItself)
     {
         await using var cluster = await StartAsync(2);
@@ -381,9 +381,9 @@ public sealed class StoreNodeTests
 
     /// <summary>If the member bootstrapped again, it would vote as if it had never acknowledged any entry.</summary>
     [Theory]
+    [Soak(Shard.Members)]
     [InlineData(InitialClusterState.New)]
     [InlineData(InitialClusterState.Existing)]
-    [Tier2]
     public async Task A_member_whose_data_directory_was_wiped_does_not_bootstrap_again(InitialClusterState state)
     {
         await using var cluster = await StartAsync(3);

@@ -62,6 +62,7 @@ public sealed class ClientCompatibilityTests
     /// The total size exceeds both the connection's flow control window and the member's per-client limit.
     /// </summary>
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task Many_large_concurrent_puts_on_one_connection_all_succeed()
     {
         await using var store = await MemberProcess.StartSingleAsync("--memory-budget=256MiB");
@@ -82,6 +83,7 @@ public sealed class ClientCompatibilityTests
     /// alerts compare it with the quota.
     /// </summary>
     [Fact]
+    [Soak(Shard.Compatibility)]
     public async Task The_reported_database_size_approaches_the_quota_as_the_store_fills_up()
     {
         await using var store = await MemberProcess.StartSingleAsync("--quota-backend-bytes=10000000");

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-[Tier2]
+[Soak(Shard.Memory)]
 public sealed class RestoreMemoryTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -36,6 +36,7 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_former_primary_steps_down_although_it_has_missed_a_rotation_of_the_key()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -51,6 +52,7 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task The_key_of_a_canceled_move_is_revoked()
     {
         await using var clusters = await StartAsync(tls: false);
@@ -80,6 +82,7 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task Enabling_authentication_reaches_a_standby_that_already_has_the_users()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -94,6 +97,7 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task One_member_with_an_untrusted_certificate_does_not_hide_the_primary()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -108,6 +112,7 @@ public sealed class LinkIdentityTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_move_stores_no_password_and_survives_a_change_of_it()
     {
         await using var clusters = await StartAsync(tls: false);

@@ -4,7 +4,7 @@ using static Store.Server.Tests.Sites;
 namespace Store.Server.Tests;
 
 /// <summary>A standby rarely needs a new copy, and keeps its data while it takes one.</summary>
-[Tier2]
+[Soak(Shard.Standby)]
 public sealed class SiteCopyTests
 {
     const string CopyMessage = "no longer has the history";

@@ -27,6 +27,7 @@ public sealed class SiteDuplicateTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_copy_that_has_served_alone_steps_down_when_the_primary_returns()
     {
         await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
@@ -44,6 +45,7 @@ public sealed class SiteDuplicateTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_second_standby_with_the_same_name_stops_following_and_cannot_take_over()
     {
         await using var sites = await SiteGroup.StartAsync([1, 1, 1]);

@@ -7,7 +7,7 @@ using static Store.Server.Tests.Sites;
 namespace Store.Server.Tests;
 
 /// <summary>Combines a tenant's move with a failover of its source or its target.</summary>
-[Tier2]
+[Soak(Shard.Standby)]
 public sealed class SiteMoveTests
 {
     [Fact]

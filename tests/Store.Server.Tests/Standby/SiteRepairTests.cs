@@ -38,6 +38,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_standby_whose_copy_is_only_in_its_log_can_be_recovered()
     {
         await using var sites = await SiteGroup.StartAsync([1, 3]);
@@ -50,6 +51,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task An_emptied_site_never_serves_and_the_advice_names_the_site_with_the_data()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -68,6 +70,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_site_that_was_initialized_by_mistake_steps_down_and_is_not_copied()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -89,6 +92,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_restored_site_shows_one_role_everywhere_and_can_be_promoted_without_the_other()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -109,6 +113,7 @@ public sealed class SiteRepairTests
     }
 
     [Theory]
+    [Soak(Shard.Standby)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_retired_site_does_not_displace_a_cluster_that_was_restored_without_sites(bool wasPrimary)
@@ -136,6 +141,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_restore_at_the_standby_keeps_the_primary_and_a_salvaged_primary_is_not_trusted()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -152,6 +158,7 @@ public sealed class SiteRepairTests
     }
 
     [Theory]
+    [Soak(Shard.Standby)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_reverted_primary_waits_if_its_standby_has_later_keys_or_users(bool addsUser)
@@ -174,6 +181,7 @@ public sealed class SiteRepairTests
 
     /// <summary>The restart usually fits between two pulls, so the standby's session continues.</summary>
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_standby_that_missed_the_restart_of_a_reverted_primary_keeps_its_later_users()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -188,6 +196,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_reverted_primary_that_has_served_alone_and_removed_its_history_is_not_copied()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -209,6 +218,7 @@ public sealed class SiteRepairTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task The_hashes_find_a_difference_that_neither_the_epochs_nor_the_last_revision_show()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -68,6 +68,7 @@ public sealed class SiteRestartTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_request_to_resume_does_not_end_a_later_wait()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -89,6 +90,7 @@ public sealed class SiteRestartTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task An_idle_primary_keeps_serving_while_its_members_are_restarted_and_replaced_without_its_standby()
     {
         await using var sites = await SiteGroup.StartAsync([3, 1]);
@@ -130,6 +132,7 @@ public sealed class SiteRestartTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task Every_member_waits_after_a_majority_has_restarted_and_one_command_resumes_them()
     {
         await using var sites = await SiteGroup.StartAsync([3, 1]);
@@ -156,6 +159,7 @@ public sealed class SiteRestartTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_primary_that_was_paused_during_a_failover_accepts_no_write()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -177,6 +181,7 @@ public sealed class SiteRestartTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_cluster_whose_new_sites_do_not_exist_yet_serves_until_its_next_restart()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -15,6 +15,7 @@ public sealed class StandbyCommandTests
     const string Secret = """{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"data":{"pin":"MTIzNA=="}}""";
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_failback_lists_exactly_the_writes_that_a_failover_on_a_slow_link_lost()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -88,6 +89,7 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_retired_site_steps_down_and_does_not_mistake_the_detached_primary_for_a_lost_one()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -103,6 +105,7 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_member_is_not_promoted_before_it_has_started()
     {
         await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
@@ -119,6 +122,7 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_primary_is_detached_only_without_contact_and_its_standby_reports_it()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -132,6 +136,7 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_primary_that_has_lost_its_flags_serves_only_after_it_is_detached()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -149,6 +154,7 @@ public sealed class StandbyCommandTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_switchover_can_be_canceled_and_mistakes_name_their_remedy()
     {
         await using var sites = await SiteGroup.StartAsync();

@@ -118,6 +118,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task With_a_startup_timeout_a_restarted_primary_serves_and_alerts_without_its_standby()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -134,6 +135,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task Successive_failovers_to_isolated_standbys_share_no_revision_and_the_later_one_wins()
     {
         await using var sites = await SiteGroup.StartAsync([1, 1, 1]);
@@ -153,6 +155,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_standby_whose_quota_is_too_small_reports_it_before_a_failover()
     {
         await using var sites = await SiteGroup.StartAsync();
@@ -174,6 +177,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_standby_holds_leases_until_its_promotion_and_stays_the_primary_after_a_restart()
     {
         await using var sites = await SiteGroup.StartAsync();

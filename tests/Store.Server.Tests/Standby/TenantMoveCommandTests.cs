@@ -7,6 +7,7 @@ namespace Store.Server.Tests;
 public sealed class TenantMoveCommandTests
 {
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_move_resumes_after_an_outage_and_other_commands_explain_its_states()
     {
         await using var a = await LinkedSite.StartAsync();

@@ -65,6 +65,7 @@ public sealed class TenantMoveTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_tenant_that_is_suspended_during_its_move_arrives_suspended_with_its_leases()
     {
         await using var sites = await StartAsync();
@@ -84,6 +85,7 @@ public sealed class TenantMoveTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_move_resumes_after_both_sides_crash_and_can_be_canceled_until_the_switch()
     {
         await using var sites = await StartAsync();
@@ -116,6 +118,7 @@ public sealed class TenantMoveTests
     }
 
     [Fact]
+    [Soak(Shard.Standby)]
     public async Task A_move_that_does_not_fit_or_would_replace_data_or_users_changes_nothing()
     {
         await using var sites = await StartAsync();

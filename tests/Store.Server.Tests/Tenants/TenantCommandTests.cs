@@ -275,6 +275,7 @@ public sealed partial class TenantCommandTests(ManagedCluster fixture) : IClassF
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task List_prints_more_tenants_than_fit_in_one_page()
     {
         var names = Enumerable.Range(1_000, 520).Select(number => $"many-{number}").ToList();

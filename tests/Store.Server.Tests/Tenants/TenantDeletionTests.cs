@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-[Tier2]
+[Soak(Shard.Tenants)]
 public sealed class TenantDeletionTests
 {
     const int Keys = 20_000;

@@ -67,6 +67,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Theory]
+    [Soak(Shard.Tenants)]
     [InlineData(2)]
     [InlineData(12)]
     public async Task Unread_large_events_and_values_do_not_keep_those_of_a_neighbor_waiting(int attackers)
@@ -90,6 +91,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Theory]
+    [Soak(Shard.Tenants)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Unfinished_large_requests_do_not_keep_that_of_a_neighbor_waiting(bool hasScraped)
@@ -121,6 +123,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Unread_gateway_responses_do_not_keep_a_large_read_of_a_neighbor_waiting()
     {
         const string Read = """{"request_range":{"key":"azA="}}""";
@@ -144,6 +147,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task A_nested_read_is_not_written_to_the_log_even_if_it_waits_for_a_large_deletion()
     {
         const string Logged = "etcd_disk_wal_write_bytes_total";
@@ -161,6 +165,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task The_work_of_a_lock_counts_toward_the_write_rate()
     {
         await shop.Kv.TxnAsync(Txn(Keys("lock/", 2_000).Select(Put)), Soon);
@@ -176,6 +181,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
 
     /// <summary>Together, the values would exceed the memory budget.</summary>
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Waiting_candidates_do_not_keep_the_values_that_they_have_replaced()
     {
         var evil = await cluster.CreateTenantAsync("evil", new() { WriteBytesPerSecond = -1 });
@@ -193,6 +199,7 @@ public sealed class TenantNeighborTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task A_flood_of_frames_does_not_occupy_all_threads()
     {
         byte[] settings = [0, 0, 0, 4, 0, 0, 0, 0, 0];

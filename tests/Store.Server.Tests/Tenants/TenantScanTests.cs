@@ -59,6 +59,7 @@ public sealed class TenantScanTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Observers_do_not_read_a_large_deletion_of_other_keys()
     {
         const string Allocated = "dotnet_gc_heap_total_allocated_bytes_total";
@@ -83,6 +84,7 @@ public sealed class TenantScanTests : IAsyncLifetime
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task Expensive_revocations_enter_the_log_one_at_a_time()
     {
         const string Syncs = "etcd_disk_wal_fsync_duration_seconds_count";

@@ -90,6 +90,7 @@ public sealed class TenantSuspensionTests(ManagedCluster fixture) : IClassFixtur
     }
 
     [Fact]
+    [Soak(Shard.Tenants)]
     public async Task A_lease_outlasts_a_suspension_and_expires_afterward()
     {
         var (user, root) = (await Cluster.CreateTenantAsync("leased"), Cluster.Root);

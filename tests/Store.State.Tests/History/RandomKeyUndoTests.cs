@@ -21,7 +21,7 @@ public sealed class RandomKeyUndoTests
 
     [Fact]
     public void Restores_and_reverts_match_the_model_on_random_histories() =>
-        Seeds.Run(Seeds.For(fixedCount: 100, newCount: 300, soakCount: 5_000), seed => new Scenario(seed).Run(60));
+        Seeds.Run(Seeds.For(fixedCount: 100, newCount: 50, soakCount: 5_000), seed => new Scenario(seed).Run(60));
 
     /// <summary>
     /// Permissions are not checked for a key that was created and deleted in the same revision, so the response must

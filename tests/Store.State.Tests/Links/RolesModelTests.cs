@@ -17,16 +17,20 @@ public sealed class RolesModelTests(ITestOutputHelper output)
     const string PrimaryIsKept = nameof(PrimaryIsKept);
     const string NoFenceRemains = nameof(NoFenceRemains);
 
+    [Fact]
+    public async Task The_protocol_is_safe() => Assert.Null(await FindViolationAsync("FAULTS=2", optimize: true));
+
     [Theory]
-    [InlineData("FAULTS=2")]
+    [Soak(Shard.Models)]
     [InlineData("CLUSTERS=3")]
     [InlineData("CLUSTERS=3 FAULTS=2 ATTEMPTS=0 WRITES=1")]
     [InlineData("CLUSTERS=3 FAULTS=0 ATTEMPTS=3")]
-    public async Task The_protocol_is_safe(string bounds) =>
+    public async Task The_protocol_is_safe_with_three_clusters(string bounds) =>
         Assert.Null(await FindViolationAsync(bounds, optimize: true));
 
     /// <summary>Each case stays within bounds for which the complete protocol is checked above.</summary>
     [Theory]
+    [Soak(Shard.Models)]
     [InlineData("NO_CATCH_UP FAULTS=0", SwitchoverKeepsWrites)]
     [InlineData("NO_EPOCH_IN_PULL", SwitchoverKeepsWrites)]
     [InlineData("NO_EXCLUSIVE_FENCE CLUSTERS=3 FAULTS=0 ATTEMPTS=2", OneClusterServes)]
@@ -50,6 +54,7 @@ public sealed class RolesModelTests(ITestOutputHelper output)
         Assert.Equal(property, await FindViolationAsync(definitions, optimize: false));
 
     [Theory]
+    [Soak(Shard.Models)]
     [InlineData("REACH_FAILBACK")]
     [InlineData("REACH_WRITE_AFTER_REPAIR")]
     public async Task The_model_reaches_a_failback_and_a_completed_repair(string definitions) =>

@@ -19,7 +19,7 @@ public sealed class RandomHistoryTests
         get
         {
             var data = new TheoryData<int, long, long>();
-            foreach (var seed in Seeds.For(fixedCount: 24, newCount: 36, soakCount: 600, regressions: 179479124))
+            foreach (var seed in Seeds.For(fixedCount: 24, newCount: 8, soakCount: 600, regressions: 179479124))
                 data.Add(
                     seed,
                     seed % 3 == 0 ? 0

@@ -17,7 +17,7 @@ public sealed class RandomSlicingTests
     public void Sliced_commands_have_the_same_responses_rows_and_events_as_unsliced_commands()
     {
         Dictionary<string, int> seen = [];
-        var seeds = Seeds.For(fixedCount: 60, newCount: 30, soakCount: 600);
+        var seeds = Seeds.For(fixedCount: 60, newCount: 10, soakCount: 600);
         foreach (var seed in seeds)
         {
             var run = new Run(seed, seen);

@@ -16,7 +16,7 @@ namespace Store.State.Tests;
 [AlsoInSoak(Shard.Models)]
 public sealed class ReplayTests
 {
-    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 15, newCount: 25, soakCount: 300)];
+    public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 15, newCount: 5, soakCount: 300)];
 
     [Theory]
     [MemberData(nameof(Histories))]

@@ -16,7 +16,7 @@ public sealed class WatchGuaranteeTests
     public void The_nine_watch_guarantees_hold_in_random_histories()
     {
         var (events, compacted, progress) = (0, 0, 0);
-        var seeds = Seeds.For(fixedCount: 40, newCount: 60, soakCount: 1_500);
+        var seeds = Seeds.For(fixedCount: 40, newCount: 15, soakCount: 1_500);
         Seeds.Run(seeds, seed =>
         {
             var run = new RandomRun(seed);

@@ -400,23 +400,35 @@ public sealed class WatchStreamTests
     public void Many_watchers_with_future_start_revisions_do_not_slow_down_the_stream()
     {
         const int Watchers = 300_000;
-        const int Iterations = 3_000;
-        var started = ThreadTime();
-        for (var i = 0; i < Watchers; i++)
-            client.Create(WatchClient.Key("a", start: 1_000_000 + i));
-        client.Drain();
-        for (var i = 0; i < Iterations; i++)
-        {
-            Write(("b", "1"));
-            client.RequestProgress();
-            Assert.Empty(client.Poll());
-        }
-        client.Cancel(Watchers / 2);
-        client.Drain();
+        const int Polls = 3_000;
+        const int Parts = 100;
         client.Close();
-        Assert.Equal((0, 0), (hub.WatcherCount, hub.StreamCount));
-        // Scanning all watchers in every poll and removing them one at a time would take minutes.
-        Assert.InRange(ThreadTime() - started, TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        var inParts = TimeSpan.Zero;
+        for (var part = 0; part < Parts; part++)
+            inParts += CostOf(Watchers / Parts, Polls / Parts);
+
+        // Scanning all watchers in every poll, or for every removal, would cost a hundred times as much at once.
+        Assert.InRange(CostOf(Watchers, Polls), TimeSpan.Zero, inParts * 10);
+
+        TimeSpan CostOf(int watchers, int polls)
+        {
+            var started = ThreadTime();
+            var waiting = new WatchClient(hub, history);
+            for (var i = 0; i < watchers; i++)
+                waiting.Create(WatchClient.Key("a", start: 1_000_000 + i));
+            waiting.Drain();
+            for (var i = 0; i < polls; i++)
+            {
+                Write(("b", "1"));
+                waiting.RequestProgress();
+                Assert.Empty(waiting.Poll());
+            }
+            waiting.Cancel(watchers / 2);
+            waiting.Drain();
+            waiting.Close();
+            Assert.Equal((0, 0), (hub.WatcherCount, hub.StreamCount));
+            return ThreadTime() - started;
+        }
 
         // Measure the thread's CPU time, because other test suites run concurrently.
         static TimeSpan ThreadTime() =>

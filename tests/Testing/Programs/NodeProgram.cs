@@ -14,28 +14,13 @@ public static class NodeProgram
     )
     {
         Prerequisite.RequireTier2("Node.js");
-        var directory = Directory
-            .CreateDirectory(Path.Combine(Repository.Root, "out", name ?? Path.GetFileName(sources).ToLowerInvariant()))
-            .FullName;
-        foreach (var file in Directory.GetFiles(Repository.At("tests", sources)))
-            File.Copy(file, Path.Combine(directory, Path.GetFileName(file)), overwrite: true);
-        var (wanted, installed) = (
-            await File.ReadAllTextAsync(Path.Combine(directory, "package-lock.json"), cancellationToken),
-            Path.Combine(directory, "installed")
+        var result = await Shell.RunAsync(
+            Repository.At("tests/environments/node-program"),
+            [sources, name ?? ""],
+            null,
+            TimeSpan.FromMinutes(10),
+            cancellationToken: cancellationToken
         );
-        if (File.Exists(installed) && await File.ReadAllTextAsync(installed, cancellationToken) == wanted)
-            return directory;
-        File.Delete(installed);
-        (
-            await Shell.RunAsync(
-                "npm",
-                ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", directory],
-                null,
-                TimeSpan.FromMinutes(10),
-                cancellationToken: cancellationToken
-            )
-        ).Succeeded();
-        await File.WriteAllTextAsync(installed, wanted, cancellationToken);
-        return directory;
+        return result.Succeeded().Output.TrimEnd();
     }
 }

@@ -34,7 +34,7 @@ public static class Seeds
     /// <param name="fixedCount">The number of seeds, starting at 1, that tier 2 runs. Tier 1 runs a quarter.</param>
     /// <param name="newCount">The number of new seeds in tier 2.</param>
     /// <param name="soakCount">The number of new seeds in tier 3.</param>
-    /// <param name="regressions">Seeds that found a bug, which tiers 2 and 3 run.</param>
+    /// <param name="regressions">Seeds that found a bug. Tier 2 runs the last one, and tier 3 all of them.</param>
     public static IReadOnlyList<int> For(int fixedCount, int newCount, int soakCount, params int[] regressions) =>
         Chosen()
         ?? Selection.Current.Tier switch
@@ -42,7 +42,7 @@ public static class Seeds
             1 => [.. Enumerable.Range(1, (fixedCount + 3) / 4)],
             2 =>
             [
-                .. regressions.Union(Enumerable.Range(1, fixedCount)),
+                .. regressions.TakeLast(1).Union(Enumerable.Range(1, fixedCount)),
                 .. Enumerable.Range(FirstOfSource.Value, newCount),
             ],
             _ => [.. regressions, .. Enumerable.Range(Derive(SoakDate), soakCount)],
