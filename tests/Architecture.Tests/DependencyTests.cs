@@ -36,7 +36,7 @@ public sealed class DependencyTests
         ["Store"] = ["Store.History", "Store.Kubeadm", "Store.Repair"],
         ["Operator.Api"] = [],
         ["Operator.Core"] = ["Operator.Api", "Store.Tls"],
-        ["Operator.Controller"] = ["Operator.Core", "Store.Protocol", "Store.Tls"],
+        ["Operator.Controller"] = ["Operator.Core", "Store.Client"],
         ["Operator.Cli"] = ["Operator.Core", "Store.WebConsole"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication", "Testing"],
         ["Store.Fuzz"] = ["Store", "Testing"],
@@ -83,13 +83,28 @@ public sealed class DependencyTests
     [Fact]
     public void The_Raft_core_has_no_package_references() => Assert.Empty(Project.All["Store.Raft"].Packages);
 
-    /// <summary>The kubectl plugin contains the client, and must not contain a web server or a database.</summary>
+    /// <summary>A program that only calls members needs neither a web server nor a database.</summary>
     [Fact]
     public void The_client_references_only_client_libraries()
     {
         var client = Project.All["Store.Client"];
-        Assert.Empty(client.Packages.Except(["DnsClient", "Grpc.Net.Client"]));
+        Assert.Empty(client.Packages.Except(["Grpc.Net.Client"]));
         Assert.Empty(System.Xml.Linq.XDocument.Load(client.Path).Descendants("FrameworkReference"));
+    }
+
+    [Fact]
+    public void The_kubectl_plugin_contains_none_of_the_projects_of_a_member()
+    {
+        Assert.Equal(
+            ["Store.Client", "Store.Protocol", "Store.Tls", "Store.WebConsole"],
+            Closure("Operator.Cli")
+                .Where(name => name.StartsWith("Store", StringComparison.Ordinal))
+                .Distinct(StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal)
+        );
+
+        static IEnumerable<string> Closure(string name) =>
+            Project.All[name].References.SelectMany(Closure).Append(name);
     }
 
     [Fact]

@@ -59,18 +59,19 @@ public static class ConsoleCommand
         };
         using var api = OpenApiServer(parsed, info);
         using var browser = new BrowserLauncher();
-        var listener = new ConsoleListener(
-            new(connection),
-            new(api is null ? null : new ObjectUndo(connection, connection.Commands, api)),
-            info
-        );
-        await listener.RunAsync(parsed.GetValue(Port), link =>
+        var options = new ConsoleOptions("store console", info, new MemberForwarder(connection))
         {
-            parsed.InvocationConfiguration.Output.WriteLine(link);
-            parsed.InvocationConfiguration.Error.WriteLine(Instructions(link, info));
-            if (!parsed.GetValue(NoBrowser))
-                browser.TryOpen(link.AbsoluteUri);
-        });
+            Port = parsed.GetValue(Port),
+            ObjectUndo = new ObjectUndoRoutes(
+                api is null ? null : new ObjectUndo(connection, connection.Commands, api)
+            ),
+        };
+        await using var listener = await ConsoleListener.StartAsync(options, CancellationToken.None);
+        await parsed.InvocationConfiguration.Output.WriteLineAsync(listener.Link.AbsoluteUri);
+        await parsed.InvocationConfiguration.Error.WriteLineAsync(Instructions(listener.Link, info));
+        if (!parsed.GetValue(NoBrowser))
+            browser.TryOpen(listener.Link.AbsoluteUri);
+        await listener.WaitForShutdownAsync();
         return 0;
     }
 

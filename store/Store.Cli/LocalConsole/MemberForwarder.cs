@@ -1,7 +1,10 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using Store.Cli.Connections;
+using Store.Rpc.Http;
+using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
 
@@ -9,12 +12,22 @@ namespace Store.Cli.LocalConsole;
 /// Forwards the console's JSON requests to a member as gRPC calls. The member's own gateway cannot be used, because,
 /// like etcd's, it does not identify users by their client certificates.
 /// </summary>
-sealed class MemberForwarder(MemberConnection connection)
+sealed class MemberForwarder(MemberConnection connection) : IConsoleBackend
 {
-    public async Task CallAsync(JsonExchange exchange, MethodDescriptor method)
+    /// <summary>
+    /// The pages come from this program, so a member cannot run code that has access to the user's kubeconfig.
+    /// </summary>
+    public Task PageAsync(HttpContext http, string path) =>
+        ConsoleRoutes.All.FirstOrDefault(route => route.Matches(path)) is { } page
+            ? page.Handler(http)
+            : PlainResponse.NotFoundAsync(http);
+
+    public async Task CallAsync(HttpContext http, ConsoleRoute.Rpc rpc)
     {
+        var method = rpc.Method;
+        var exchange = new JsonExchange(http);
         var request = await exchange.ReadAsync(method.InputType);
-        var aborted = exchange.Http.RequestAborted;
+        var aborted = http.RequestAborted;
         var responses = connection.Member.StreamAsync(
             (channel, headers) =>
                 channel
@@ -22,7 +35,7 @@ sealed class MemberForwarder(MemberConnection connection)
                     .AsyncServerStreamingCall(
                         ClientMethodOf(method),
                         host: null,
-                        new(connection.WithTenant(WithBrowserToken(headers, exchange)), cancellationToken: aborted),
+                        new(connection.WithTenant(WithBrowserToken(headers, http)), cancellationToken: aborted),
                         request
                     ),
             aborted
@@ -31,24 +44,23 @@ sealed class MemberForwarder(MemberConnection connection)
             await (method.IsServerStreaming ? exchange.SendAsync(response) : exchange.RespondAsync(response));
     }
 
-    public Task MetricsAsync(JsonExchange exchange) =>
+    public Task MetricsAsync(HttpContext http) =>
         connection.Member.InvokeAsync(
             async (_, headers) =>
             {
-                var http = exchange.Http;
-                var token = WithBrowserToken(headers, exchange).GetValue("token");
+                var token = WithBrowserToken(headers, http).GetValue("token");
                 using var response = await connection.Member.GetAsync("/metrics", token, http.RequestAborted);
                 http.Response.StatusCode = (int)response.StatusCode;
                 http.Response.ContentType = "text/plain; charset=utf-8";
                 await response.Content.CopyToAsync(http.Response.Body, http.RequestAborted);
                 return true;
             },
-            exchange.Http.RequestAborted
+            http.RequestAborted
         );
 
     /// <summary>Adds the token of a user who has logged in on the page, unless the command has its own.</summary>
-    static Metadata WithBrowserToken(Metadata headers, JsonExchange exchange) =>
-        headers.Count == 0 && exchange.Http.Request.Headers.Authorization is [{ Length: > 0 } token]
+    static Metadata WithBrowserToken(Metadata headers, HttpContext http) =>
+        headers.Count == 0 && http.Request.Headers.Authorization is [{ Length: > 0 } token]
             ? new() { { "token", token } }
             : headers;
 

@@ -1,11 +1,13 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using Store.Kubernetes.Objects;
 using Store.Kubernetes.Undo;
 using Store.Protocol.History;
 using Store.Protocol.LocalConsole;
 using Store.Protocol.Mvccpb;
+using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
 
@@ -14,7 +16,7 @@ namespace Store.Cli.LocalConsole;
 /// Secrets, and exactly the objects that the user saw are written.
 /// </summary>
 /// <param name="restore">The restore, or <c>null</c> if no kubeconfig could be loaded.</param>
-sealed class ObjectUndoRoutes(ObjectUndo? restore)
+sealed class ObjectUndoRoutes(ObjectUndo? restore) : IObjectUndoRoutes
 {
     const int MaxPlans = 4,
         MaxPreviewBytes = 16 << 20;
@@ -25,8 +27,9 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore)
     ObjectUndo Restore =>
         restore ?? throw Error(StatusCode.FailedPrecondition, "run 'store console' again with --kubeconfig");
 
-    public async Task PlanAsync(JsonExchange exchange)
+    public async Task PlanAsync(HttpContext http)
     {
+        var exchange = new JsonExchange(http);
         var request = await exchange.ReadAsync<PlanRequest>();
         var plan = await Restore.PlanAsync(
             new()
@@ -37,10 +40,10 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore)
                 Keys = [.. request.Keys.Select(key => key.ToStringUtf8())],
                 OnlyDeleted = request.OnlyDeleted,
             },
-            exchange.Http.RequestAborted
+            http.RequestAborted
         );
         if (request.LastEdit)
-            plan = await Restore.BeforeLastEditAsync(plan, exchange.Http.RequestAborted);
+            plan = await Restore.BeforeLastEditAsync(plan, http.RequestAborted);
         var response = new PlanResponse
         {
             Plan = Keep(plan),
@@ -58,8 +61,9 @@ sealed class ObjectUndoRoutes(ObjectUndo? restore)
     }
 
     /// <summary>Applies a plan. Closing the page does not interrupt it, which would leave half a namespace.</summary>
-    public async Task ApplyAsync(JsonExchange exchange)
+    public async Task ApplyAsync(HttpContext http)
     {
+        var exchange = new JsonExchange(http);
         var request = await exchange.ReadAsync<ApplyRequest>();
         if (Interlocked.Exchange(ref isApplying, 1) == 1)
             throw Error(StatusCode.Unavailable, "another restore is running; wait until it has finished");

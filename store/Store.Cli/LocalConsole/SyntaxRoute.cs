@@ -9,12 +9,13 @@ using Store.Protocol.History;
 using Store.Protocol.LocalConsole;
 using Store.Rpc.Http;
 using Store.Rpc.Json;
+using Store.WebConsole;
 
 namespace Store.Cli.LocalConsole;
 
 /// <summary>
-/// Parses times and builds commands for the console, with the code of the command line. The results depend only on the
-/// request, so they need no authentication.
+/// Parses times, builds commands and selects deletions for the console, with the code of the command line. The results
+/// depend only on the request, so they need no authentication.
 /// </summary>
 /// <remarks>
 /// The path is /console/syntax-HEX.json, where HEX is a <see cref="SyntaxRequest"/> as JSON. Every version of the
@@ -44,24 +45,26 @@ public static class SyntaxRoute
             {
                 Command = CommandsOf(request).Cluster("standby", "status"),
             },
+            SyntaxRequest.RequestOneofCase.KeyDeletion => new()
+            {
+                DeletedKeys = DeletionScope.Select(request.KeyDeletion),
+            },
             _ => throw new FormatException("the request is empty"),
         };
 
     static async Task ServeAsync(HttpContext http)
     {
-        var exchange = new JsonExchange(http);
-        http.Response.Headers.XContentTypeOptions = "nosniff";
-        http.Response.Headers.CacheControl = "no-store";
+        ConsoleResponse.SetHeaders(http.Response);
         try
         {
             var hex = http.Request.Path.Value![Prefix.Length..].Replace(Suffix, "", StringComparison.Ordinal);
             using var json = JsonDocument.Parse(Convert.FromHexString(hex));
             var request = (SyntaxRequest)MessageReader.Read(SyntaxRequest.Descriptor, json.RootElement, MaxElements);
-            await exchange.RespondAsync(Evaluate(request, DateTimeOffset.UtcNow));
+            await new JsonExchange(http).RespondAsync(Evaluate(request, DateTimeOffset.UtcNow));
         }
         catch (Exception exception) when (exception is JsonException or FormatException)
         {
-            await exchange.FailAsync(new(StatusCode.InvalidArgument, exception.Message));
+            await ConsoleResponse.FailAsync(http.Response, new(StatusCode.InvalidArgument, exception.Message));
         }
     }
 

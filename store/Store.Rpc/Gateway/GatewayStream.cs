@@ -55,7 +55,7 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits li
         if (status.StatusCode == StatusCode.OK)
             status = await call.GetStatusAsync();
         if (status.StatusCode != StatusCode.OK && !http.RequestAborted.IsCancellationRequested)
-            await sendLine(Line("error", json => GatewayStatus.WriteStreamError(json, status)), status);
+            await sendLine(Line("error", json => StreamError.Write(json, status)), status);
         return status;
     }
 

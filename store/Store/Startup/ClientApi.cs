@@ -282,8 +282,7 @@ static class ClientApi
         [
             new(GatewayPaths.Prefix, Endpoints.Web, gateway) { IsPrefix = true },
             new(GatewayPaths.BetaPrefix, Endpoints.Web, gateway) { IsPrefix = true },
-            .. ConsolePages.Routes,
-            SyntaxRoute.Route,
+            .. ConsoleRoutes.All,
         ];
 
     static RequestDelegate WithWebSockets(JsonGateway gateway, IServiceProvider services) =>

@@ -3,12 +3,15 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using Operator.Cli.Tunnel;
+using Store.WebConsole;
 using Xunit;
 
 namespace Operator.Tests;
 
-public sealed class ConsoleProxyTests
+public sealed class ConsoleProxyTests : IDisposable
 {
+    GatewayForwarder? member;
+
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -24,10 +27,10 @@ public sealed class ConsoleProxyTests
         bool isForwarded
     )
     {
-        using var proxy = Serve();
+        await using var proxy = await ServeAsync();
         using var browser = new HttpClient();
         Assert.True(await OpenAsync(browser, proxy));
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(new Uri(proxy.Link), "/v3/kv/range"));
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(proxy.Link, "/v3/kv/range"));
         request.Headers.Add(header, value);
         using var response = await browser.SendAsync(request, Cancellation);
         Assert.Equal(isForwarded, await response.Content.ReadAsStringAsync(Cancellation) == "member");
@@ -36,10 +39,10 @@ public sealed class ConsoleProxyTests
     [Fact]
     public async Task The_console_link_works_for_only_one_browser()
     {
-        using var proxy = Serve();
+        await using var proxy = await ServeAsync();
         using HttpClient first = new(),
             second = new();
-        var data = new Uri(new Uri(proxy.Link), "/v3/kv/range");
+        var data = new Uri(proxy.Link, "/v3/kv/range");
         Assert.Equal(HttpStatusCode.Forbidden, (await first.GetAsync(data, Cancellation)).StatusCode);
         Assert.True(await OpenAsync(first, proxy));
         Assert.False(await OpenAsync(second, proxy));
@@ -51,9 +54,9 @@ public sealed class ConsoleProxyTests
     [Tier2]
     public async Task Every_request_on_a_reused_connection_gets_its_own_response()
     {
-        using var proxy = Serve();
+        await using var proxy = await ServeAsync();
         using var browser = new HttpClient();
-        var data = new Uri(new Uri(proxy.Link), "/v3/kv/range");
+        var data = new Uri(proxy.Link, "/v3/kv/range");
         await Parallel.ForAsync(
             0,
             2_000,
@@ -69,10 +72,10 @@ public sealed class ConsoleProxyTests
     [Fact]
     public async Task The_proxy_authenticates_as_root_for_the_session_but_not_for_pages()
     {
-        using var proxy = Serve(rootPassword: "password");
+        await using var proxy = await ServeAsync(rootPassword: "password");
         using var browser = new HttpClient();
         Assert.True(await OpenAsync(browser, proxy));
-        Assert.Equal("root", await browser.GetStringAsync(new Uri(new Uri(proxy.Link), "/metrics"), Cancellation));
+        Assert.Equal("root", await browser.GetStringAsync(new Uri(proxy.Link, "/metrics"), Cancellation));
         Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Cancellation));
     }
 
@@ -88,7 +91,7 @@ public sealed class ConsoleProxyTests
     public async Task A_path_that_the_console_does_not_use_never_reaches_the_member(string path)
     {
         var connections = 0;
-        using var proxy = new ConsoleListener(
+        await using var proxy = await ServeAsync(
             cancellation =>
             {
                 Interlocked.Increment(ref connections);
@@ -96,10 +99,9 @@ public sealed class ConsoleProxyTests
             },
             rootPassword: "password"
         );
-        _ = proxy.ServeAsync(Cancellation);
         using var browser = new HttpClient();
         Assert.True(await OpenAsync(browser, proxy));
-        var url = new Uri(new Uri(proxy.Link), path);
+        var url = new Uri(proxy.Link, path);
         using var posted = await browser.PostAsync(url, content: null, Cancellation);
         using var fetched = await browser.GetAsync(url, Cancellation);
         Assert.Equal(HttpStatusCode.NotFound, posted.StatusCode);
@@ -110,33 +112,60 @@ public sealed class ConsoleProxyTests
     [Fact]
     public async Task The_proxy_sets_a_Content_Security_Policy_that_blocks_other_origins()
     {
-        using var proxy = Serve();
+        await using var proxy = await ServeAsync();
         using var browser = new HttpClient();
         using var response = await browser.GetAsync(proxy.Link, Cancellation);
         var policy = Assert.Single(response.Headers.GetValues("Content-Security-Policy"));
         Assert.StartsWith("default-src 'none';", policy, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_unreachable_member_is_reported_in_the_format_of_the_gateway()
+    {
+        await using var proxy = await ServeAsync(_ => throw new IOException("the tunnel is closed"));
+        using var browser = new HttpClient();
+        Assert.True(await OpenAsync(browser, proxy));
+        using var response = await browser.PostAsync(new Uri(proxy.Link, "/v3/kv/range"), null, Cancellation);
+        var error = JsonNode.Parse(await response.Content.ReadAsStringAsync(Cancellation))!;
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, 14), (response.StatusCode, (int)error["code"]!));
+        Assert.Contains("the tunnel is closed", (string?)error["message"], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{", 1, HttpStatusCode.BadRequest)]
+    [InlineData("[]", 1, HttpStatusCode.BadRequest)]
+    [InlineData(" ", 2_000, HttpStatusCode.RequestEntityTooLarge)]
+    public async Task An_invalid_request_for_a_session_does_not_use_up_the_link(
+        string text,
+        int repetitions,
+        HttpStatusCode expected
+    )
+    {
+        await using var proxy = await ServeAsync();
+        using var browser = new HttpClient();
+        using var body = new StringContent(string.Concat(Enumerable.Repeat(text, repetitions)));
+        using var response = await browser.PostAsync(new Uri(proxy.Link, "/local/session"), body, Cancellation);
+        Assert.Equal(expected, response.StatusCode);
+        Assert.True(await OpenAsync(browser, proxy));
+    }
+
+    public void Dispose() => member?.Dispose();
+
     /// <summary>Exchanges the link's token for a session, as the page does.</summary>
     static async Task<bool> OpenAsync(HttpClient browser, ConsoleListener proxy)
     {
-        using var body = new StringContent($$"""{"token":"{{proxy.Link.Split('=')[1]}}"}""");
-        using var response = await browser.PostAsync(
-            new Uri(new Uri(proxy.Link), "/local/session"),
-            body,
-            Cancellation
-        );
+        using var body = new StringContent($$"""{"token":"{{proxy.Link.Query.Split('=')[1]}}"}""");
+        using var response = await browser.PostAsync(new Uri(proxy.Link, "/local/session"), body, Cancellation);
         Assert.False(response.Headers.Contains("Set-Cookie"));
         var session = (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(Cancellation))!["session"];
         browser.DefaultRequestHeaders.Add("Console-Session", session ?? "");
         return session is not null;
     }
 
-    static ConsoleListener Serve(string? rootPassword = null)
+    Task<ConsoleListener> ServeAsync(Func<CancellationToken, Task<Stream>>? connect = null, string? rootPassword = null)
     {
-        var proxy = new ConsoleListener(ConnectAsync, rootPassword);
-        _ = proxy.ServeAsync(Cancellation);
-        return proxy;
+        member = new(connect ?? ConnectAsync, rootPassword);
+        return ConsoleListener.StartAsync(new("console", new(), member), Cancellation);
     }
 
     /// <summary>Opens a connection to a server that issues a token, and reports whether a request has it.</summary>

@@ -129,7 +129,7 @@ public sealed class ConsoleCommandTests(ConsoleCommandTests.Member member) : ICl
 
     [Fact]
     public void The_proxy_serves_every_page_without_a_session() =>
-        Assert.All(ConsolePages.Routes, page =>
+        Assert.All(ConsoleRoutes.All.Where(route => !route.IsPrefix), page =>
             Assert.Equal(
                 new ConsoleRoute.Page(page.Path),
                 new ConsoleRouter("store console").Route("GET", page.Path, name => name == "Host" ? "localhost" : "")

@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Grpc.Core;
-using Microsoft.AspNetCore.WebUtilities;
 
-namespace Store.Rpc.Gateway;
+namespace Store.Protocol;
 
 /// <summary>
 /// Formats a gRPC status for the gateway. The output includes the fields of etcd 3.6 as well as those of etcd 3.4 and
@@ -34,19 +33,6 @@ public static class GatewayStatus
         json.WriteString("error", status.Detail);
         json.WriteNumber("code", (int)status.StatusCode);
         json.WriteString("message", status.Detail);
-        json.WriteEndObject();
-    }
-
-    /// <summary>Writes the value of the <c>error</c> field in a streaming response.</summary>
-    public static void WriteStreamError(Utf8JsonWriter json, Status status)
-    {
-        var httpCode = HttpCode(status.StatusCode);
-        json.WriteStartObject();
-        json.WriteNumber("grpc_code", (int)status.StatusCode);
-        json.WriteNumber("http_code", httpCode);
-        json.WriteNumber("code", (int)status.StatusCode);
-        json.WriteString("message", status.Detail);
-        json.WriteString("http_status", ReasonPhrases.GetReasonPhrase(httpCode));
         json.WriteEndObject();
     }
 }

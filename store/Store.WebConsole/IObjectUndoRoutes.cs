@@ -1,0 +1,11 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Store.WebConsole;
+
+/// <summary>The routes under /local/restore/, which undo changes to Kubernetes objects.</summary>
+public interface IObjectUndoRoutes
+{
+    Task PlanAsync(HttpContext http);
+
+    Task ApplyAsync(HttpContext http);
+}
