@@ -68,10 +68,11 @@ const urlOf = path => (path.startsWith('/') ? path : `/v3/${path}`);
 export const call = async (path, body = {}, signal) => (await send(urlOf(path), body, signal)).json();
 
 /**
- * Parses a point in time or builds a command. The request is part of the path, which proxies treat like that of a page.
+ * Parses a point in time, builds a command or selects deleted keys. The request is part of the path, which proxies
+ * treat like that of a page.
  * @param {object} request A SyntaxRequest.
  * @param {AbortSignal} signal
- * @returns {Promise<{ point_in_time: object, command: string }>}
+ * @returns {Promise<{ point_in_time: object, command: string, deleted_keys: Record<string, any> }>}
  */
 export async function syntax(request, signal) {
   const bytes = new TextEncoder().encode(JSON.stringify(request));

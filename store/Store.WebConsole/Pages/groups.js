@@ -1,6 +1,6 @@
 // Shows groups of related changes, such as the deletion of a namespace.
 import { html } from './libraries.js';
-import { range, shown } from './bytes.js';
+import { shown } from './bytes.js';
 import { ChangeBadge, KeyDiff } from './change.js';
 import { ago, count, plural, tally, time } from './format.js';
 import { Icon } from './icons.js';
@@ -88,19 +88,11 @@ function restoreObjects(group, undo) {
   undo.restoreObjects(title, { prefix, namespace, ...selection, revision, only_deleted: true });
 }
 
-function restoreKeys(group, undo, place) {
-  const prefix = prefixOf(group);
-  // The common directory can be wider than the range that the user may read.
-  const fields = total(group.counts) === 1 ? { key: group.members[0].key }
-    : prefix.startsWith(place.name) ? range(prefix) : place.fields;
-  undo.restoreKeys('Restore deleted keys', { ...fields, to: { revision: group.restore_revision }, only_deleted: true });
-}
-
 function Action({ group, undo, place }) {
   if (isDeletion(group) && isPending(group))
     return html`
       <button type="button" class=${isNamespaceDeletion(group) ? 'main' : ''}
-        onClick=${() => (group.kubernetes ? restoreObjects : restoreKeys)(group, undo, place)}>
+        onClick=${() => (group.kubernetes ? restoreObjects(group, undo) : undo.restoreDeletion(group, place))}>
         Restore
       </button>`;
   return isNamespaceDeletion(group) && html`<${Badge} level="ok">exists again<//>`;

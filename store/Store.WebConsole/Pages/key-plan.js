@@ -3,6 +3,7 @@ import { html, useState } from './libraries.js';
 import { ABORTED, stream } from './api.js';
 import { rangeContains, shown } from './bytes.js';
 import { Change } from './change.js';
+import { divider, findDeletedKeys } from './deleted-keys.js';
 import { count, plural } from './format.js';
 import { Dialog, Failure, Loading, Notice, link } from './parts.js';
 import { useQuery } from './query.js';
@@ -12,14 +13,16 @@ const SHOWN = 200;
 
 /**
  * Sends restore or revert requests, including dry runs. If a request fails, the error lists the revisions already
- * written.
+ * written. The plan contains only the changes that `select` accepts.
  */
-async function sendRequests(path, requests, signal) {
-  const plan = { changes: [], totals: {}, kept: [], written: [] };
+async function sendRequests(path, requests, signal, select = () => true) {
+  const plan = { changes: [], planned: 0, totals: {}, kept: [], written: [] };
   try {
     for (const request of requests)
       for await (const message of stream(path, request, signal)) {
-        const { header, to, changes = [], totals = {}, kept = [], revisions = [] } = message;
+        const { header, to, totals = {}, kept = [], revisions = [] } = message;
+        const changes = message.changes?.filter(select) ?? [];
+        plan.planned += changes.length;
         plan.revision ??= header?.revision;
         plan.to ??= to;
         plan.changes.push(...changes.slice(0, SHOWN - plan.changes.length));
@@ -32,6 +35,21 @@ async function sendRequests(path, requests, signal) {
   } catch (error) {
     throw Object.assign(error, { written: plan.written });
   }
+}
+
+const dryRun = request => ({ ...request, dry_run: true, yaml: true });
+
+/** Returns the plan of some requests, and the requests that apply it. */
+const planRequests = async (path, requests, signal) =>
+  ({ ...(await sendRequests(path, requests.map(dryRun), signal)), requests });
+
+/** Returns the plan that undoes one group of deletions, and the requests that apply it. */
+async function planDeletion(path, { group, searched }, signal) {
+  const { request, keys } = await findDeletedKeys(group, searched, signal);
+  const { ranges, select } = divider(keys);
+  const plan = await sendRequests(path, [dryRun(request)], signal, select);
+  const requests = ranges.map(range => ({ ...request, ...range }));
+  return { ...plan, totals: { ...plan.totals, recreated: plan.planned }, requests };
 }
 
 /** Lists the keys that the restore leaves unchanged, and why. */
@@ -74,20 +92,22 @@ export const ObjectsNotice = () => html`
 
 /**
  * Shows the plan of a restore or revert, and applies it after confirmation. If a key has changed in the meantime, the
- * write stops and the new plan is shown.
+ * write stops and the new plan is shown. The plan is that of `deletion` if it is set, and otherwise that of `requests`.
  */
-export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, onRevert }) {
+export function KeyPlanDialog({ title, path, requests, deletion, below, onClose, onDone, onRevert }) {
   const [state, setState] = useState({ written: [] });
-  const dryRuns = requests.map(request => ({ ...request, dry_run: true, yaml: true }));
-  const plan = useQuery(signal => sendRequests(path, dryRuns, signal), []);
+  const plan = useQuery(
+    signal => (deletion ? planDeletion(path, deletion, signal) : planRequests(path, requests, signal)),
+    [],
+  );
   const standby = useStandby();
-  const { totals = {}, changes = [], hasObjects } = plan.value ?? {};
+  const { totals = {}, changes = [], planned, hasObjects } = plan.value ?? {};
   const isEmpty = !['recreated', 'changed', 'deleted'].some(name => totals[name]);
 
   const write = async () => {
     setState({ ...state, busy: true });
     const { revision, to } = plan.value;
-    const confirmed = requests.map(request => ({
+    const confirmed = plan.value.requests.map(request => ({
       ...request,
       planned_revision: revision,
       ...(to && request.to && { to: { revision: to.revision } }),
@@ -120,6 +140,8 @@ export function KeyPlanDialog({ title, path, requests, below, onClose, onDone, o
         <${Notice} level="warning">
           This revision also changed keys outside <code>${shown(below.name)}</code>. Those changes will be undone too.
         <//>`}
+      ${planned > changes.length && html`
+        <p class="faint">Showing the first ${changes.length} of ${count(planned)} changes.</p>`}
       <div class="list">
         ${changes.map(change => html`
           <${Change} key=${change.key} change=${change} isPlanned isOpen=${changes.length === 1} />`)}

@@ -2,6 +2,7 @@ import { html, useState } from './libraries.js';
 import { stream } from './api.js';
 import { Change } from './change.js';
 import { count, time } from './format.js';
+import { titleOf } from './groups.js';
 import { ObjectsNotice } from './key-plan.js';
 import { Card, Check, Failure, Loading } from './parts.js';
 import { useQuery } from './query.js';
@@ -19,6 +20,23 @@ async function compare(fields, from, signal) {
     found.changes.push(...changes.slice(0, SHOWN - found.changes.length));
   }
   return found;
+}
+
+/** Restores the keys of one deletion. `onWiden` selects everything that has changed since then instead. */
+export function RestoreDeletion({ group, place, proxy, onDone, onWiden }) {
+  const undo = useUndo(proxy, onDone);
+  return html`
+    ${undo.view}
+    <${Card} title="3. Review and restore">
+      <p><strong>${titleOf(group)}</strong> ${time(group.first_time_ms)}</p>
+      <p>Only this deletion is undone. Other deletions and changes remain.</p>
+      <div class="actions">
+        <button type="button" onClick=${onWiden}>Show all changes since then</button>
+        <button type="button" class="main" onClick=${() => undo.restoreDeletion(group, place)}>
+          Restore deleted keys
+        </button>
+      </div>
+    <//>`;
 }
 
 /** Lists how a key range differs from a point in time, and restores all or some of its keys. */

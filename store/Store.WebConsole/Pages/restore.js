@@ -3,13 +3,13 @@ import { collect } from './api.js';
 import { shown } from './bytes.js';
 import { notableDeletions } from './deletions.js';
 import { time } from './format.js';
-import { isPending, titleOf } from './groups.js';
+import { idOf, isPending, titleOf } from './groups.js';
 import { ObjectPlan } from './object-plan.js';
 import { Card, Check, Empty, Failure, Heading, Loading, Notice, Switch } from './parts.js';
 import { parsePointInTime, timeOf } from './point-in-time.js';
 import { useQuery } from './query.js';
 import { useReadableRange } from './ranges.js';
-import { RestoreKeys } from './restore-keys.js';
+import { RestoreDeletion, RestoreKeys } from './restore-keys.js';
 import { Timeline } from './timeline.js';
 
 /** Returns the prefixes of the Kubernetes clusters in a range, and their current and recently changed namespaces. */
@@ -53,7 +53,10 @@ const NamespaceFields = ({ prefixes, namespaces, prefix, namespace, onChange }) 
 export function Restore({ path, parameters, user, proxy }) {
   const { place, setPrefix, fallBackIfDenied, choice } = useReadableRange(user, path);
   const [form, setForm] = useState({ namespace: '', to: '', ...parameters });
-  const update = fields => setForm(before => ({ ...before, ...fields }));
+  // The deletion of keys that a shortcut has selected. It applies until the user selects anything else.
+  const [picked, setPicked] = useState(null);
+  const deletion = picked?.place === place && picked.group;
+  const update = fields => (setPicked(null), setForm(before => ({ ...before, ...fields })));
   const found = useQuery(signal => findKubernetes(place.fields, signal).catch(fallBackIfDenied), [place]);
   const deletions = useQuery(signal => notableDeletions(place.fields, signal), [place]);
   const { prefixes = [], namespaces = [] } = found.value ?? {};
@@ -61,8 +64,13 @@ export function Restore({ path, parameters, user, proxy }) {
   const mode = prefix ? (form.mode ?? (form.namespace || !path ? 'namespace' : 'keys')) : 'keys';
   const parsed = useQuery(async signal => form.to.trim() && parsePointInTime(form.to, signal), [form.to]);
   const point = (!parsed.busy && parsed.value) || undefined;
-  const pickBefore = ({ kubernetes, namespace, restore_revision: to, first_time_ms: at, prefix: own }) =>
+  const pickBefore = group => {
+    const { kubernetes, namespace, restore_revision: to, first_time_ms: at, prefix: own } = group;
     update({ to, at, ...(kubernetes && namespace ? { mode: 'namespace', namespace, prefix: own } : { mode: 'keys' }) });
+    if (!kubernetes) setPicked({ group, place });
+  };
+  const isPicked = group =>
+    group.kubernetes ? !deletion && form.to === group.restore_revision : !!deletion && idOf(deletion) === idOf(group);
   const shared = { point, proxy, onDone: deletions.reload };
   if (!found.value && !found.error) return html`<${Heading} title="Restore" /><${Loading} />`;
   return html`
@@ -92,13 +100,16 @@ export function Restore({ path, parameters, user, proxy }) {
           key=${form.to} defaultValue=${form.to}
           onChange=${({ target }) => update({ to: target.value, at: undefined })} />
         ${deletions.value?.filter(isPending).map(group => html`
-          <button type="button" aria-pressed=${form.to === group.restore_revision} onClick=${() => pickBefore(group)}>
+          <button type="button" aria-pressed=${isPicked(group)} onClick=${() => pickBefore(group)}>
             Before: ${titleOf(group)} <small>${time(group.first_time_ms)}</small>
           </button>`)}
       </div>
       <${Failure} error=${parsed.error} />
     <//>
-    ${point && mode === 'keys' ? html`<${RestoreKeys} ...${{ place, fallBackIfDenied }} ...${shared} />`
+    ${deletion
+      ? html`<${RestoreDeletion} key=${idOf(deletion)} group=${deletion} place=${place} ...${shared}
+        onWiden=${() => setPicked(null)} />`
+      : point && mode === 'keys' ? html`<${RestoreKeys} ...${{ place, fallBackIfDenied }} ...${shared} />`
       : point && form.namespace
         ? html`<${RestoreNamespace} prefix=${prefix} namespace=${form.namespace} ...${shared} />`
       : html`

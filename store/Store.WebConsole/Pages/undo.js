@@ -18,6 +18,8 @@ export function useUndo(proxy, onChanged) {
     setDialog({ title, path: 'history/revert', requests: revisions.map(revision => ({ revision })), below });
   };
   const restoreKeys = (title, request) => setDialog({ title, path: 'history/restore', requests: [request] });
+  const restoreDeletion = (group, place) =>
+    setDialog({ title: 'Restore deleted keys', path: 'history/restore', deletion: { group, searched: place.fields } });
   const restoreObjects = (title, scope) => setDialog({ title, scope });
 
   /** Returns the button that restores one key to a revision. An object that was created is deleted with kubectl. */
@@ -33,7 +35,7 @@ export function useUndo(proxy, onChanged) {
 
   const view = html`<div>
     ${written && html`<${Written} revisions=${written} onUndo=${() => revert(written)} />`}
-    ${dialog?.requests && html`
+    ${dialog?.path && html`
       <${KeyPlanDialog} ...${dialog} key=${dialog.title} onRevert=${revision => revert([revision])} onClose=${close}
         onDone=${revisions => (setWritten(revisions), onChanged())} />`}
     ${dialog?.scope && html`
@@ -41,5 +43,5 @@ export function useUndo(proxy, onChanged) {
         <${ObjectPlan} scope=${dialog.scope} proxy=${proxy} onDone=${onChanged} onClose=${close} />
       <//>`}
   </div>`;
-  return { revert, restoreKeys, restoreObjects, button, setWritten, view };
+  return { revert, restoreKeys, restoreDeletion, restoreObjects, button, setWritten, view };
 }

@@ -76,6 +76,13 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    public async Task Undoing_a_deletion_restores_its_keys_and_no_others()
+    {
+        await using var member = await MemberProcess.StartSingleAsync();
+        await BrowserStory.RunAsync("deletion.js", member.ClientUrl);
+    }
+
+    [Fact]
     public async Task The_bundled_libraries_match_the_lock_file()
     {
         var directory = Directory.CreateTempSubdirectory("console-libraries-");

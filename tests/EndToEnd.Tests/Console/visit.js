@@ -150,6 +150,7 @@ run(async ({ page, audit, click, enter, field, go, gone, hides, logIn, press, sh
   await audit('keys');
   await go('restore//config/');
   await click('Before:');
+  await click('Show all changes since then');
   await shows('1 deleted');
   await audit('restore-keys');
   await click('Restore deleted keys');
