@@ -6,8 +6,6 @@ namespace Store.Api.Kv;
 /// <summary>Extracts the key from the first bytes of an encoded <c>etcdserverpb.KV</c> request.</summary>
 static class RequestKey
 {
-    const int LengthDelimited = 2;
-
     /// <summary>Returns the key of a Range, Put, or DeleteRange request. A truncated key ends with "...".</summary>
     public static string FromFirstField(ReadOnlySpan<byte> request) => Text(Field(request, 1));
 
@@ -49,15 +47,11 @@ static class RequestKey
 
     static (ReadOnlyMemory<byte> Bytes, bool IsWhole) Field(ReadOnlySpan<byte> message, int fieldNumber)
     {
-        while (Varint.TryRead(ref message, out var tag))
+        while (ProtobufReader.TryReadHeader(ref message, out var field))
         {
-            if (!Varint.TryRead(ref message, out var value))
-                break;
-            if ((tag & 7) != LengthDelimited)
-                continue;
-            var length = (int)Math.Min((ulong)message.Length, value);
-            if ((int)(tag >> 3) == fieldNumber)
-                return (message[..length].ToArray(), (ulong)length == value);
+            var length = (int)Math.Min((ulong)message.Length, field.ContentBytes);
+            if (field.HasContent && field.Number == fieldNumber)
+                return (message[..length].ToArray(), (ulong)length == field.ContentBytes);
             message = message[length..];
         }
         return (default, true);

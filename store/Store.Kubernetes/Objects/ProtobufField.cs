@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Text;
-using Google.Protobuf;
 using Store.State.Engine;
 
 namespace Store.Kubernetes.Objects;
@@ -26,35 +24,14 @@ readonly record struct ProtobufField(int Field, long Number, ReadOnlyMemory<byte
         return last;
     }
 
-    /// <summary>
-    /// Reads the next field of a message without copying it, which the protobuf library's reader cannot do.
-    /// </summary>
+    /// <summary>Reads the next field of a message without copying it.</summary>
     public static ProtobufField Next(ref ReadOnlyMemory<byte> message)
     {
         var rest = message.Span;
-        if (!Varint.TryRead(ref rest, out var tag) || tag is < 8 or > uint.MaxValue)
-            throw new InvalidDataException("invalid tag");
-        var field = WireFormat.GetTagFieldNumber((uint)tag);
-        var value = WireFormat.GetTagWireType((uint)tag) switch
-        {
-            WireFormat.WireType.Varint when Varint.TryRead(ref rest, out var number) => new ProtobufField(
-                field,
-                (long)number
-            ),
-            WireFormat.WireType.Fixed64 when Varint.TryReadBytes(ref rest, 8, out var bytes) => new(
-                field,
-                BinaryPrimitives.ReadInt64LittleEndian(bytes)
-            ),
-            WireFormat.WireType.Fixed32 when Varint.TryReadBytes(ref rest, 4, out var bytes) => new(
-                field,
-                BinaryPrimitives.ReadUInt32LittleEndian(bytes)
-            ),
-            WireFormat.WireType.LengthDelimited
-                when Varint.TryRead(ref rest, out var length) && Varint.TryReadBytes(ref rest, length, out var bytes) =>
-                new(field, 0, message[^(rest.Length + bytes.Length)..^rest.Length]),
-            _ => throw new InvalidDataException("invalid field"),
-        };
+        if (!ProtobufReader.TryReadField(ref rest, out var header, out var content))
+            throw new InvalidDataException("invalid field");
+        var bytes = message[^(rest.Length + content.Length)..^rest.Length];
         message = message[^rest.Length..];
-        return value;
+        return new(header.Number, header.HasContent ? 0 : (long)header.Value, bytes);
     }
 }

@@ -71,7 +71,7 @@ sealed class ProposalRequests(Replica replica, LoopInbox inbox, PublishedView vi
             return;
         for (var i = 0; i < entries.Count; i++)
         {
-            if (waiting.TryGetValue(PutCommand.RequestIdOf(entries[i]), out var proposal))
+            if (waiting.TryGetValue(LoggedCommand.RequestIdOf(entries[i]), out var proposal))
                 proposal.Timings?.Write = write;
         }
     }

@@ -5,7 +5,6 @@ using Google.Protobuf.Reflection;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Json;
 using Store.State.Engine;
-using static Google.Protobuf.WireFormat;
 
 namespace Store.Rpc.Gateway;
 
@@ -104,28 +103,12 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
 
     static bool TryReadField(ReadOnlySequence<byte> buffer, out Field field)
     {
-        const int TwoVarintsBytes = 20;
         field = default;
-        Span<byte> head = stackalloc byte[(int)Math.Min(buffer.Length, TwoVarintsBytes)];
-        buffer.Slice(0, head.Length).CopyTo(head);
-        ReadOnlySpan<byte> rest = head;
-        if (!Varint.TryRead(ref rest, out var tag))
+        var reader = new SequenceReader<byte>(buffer);
+        if (!ProtobufReader.TryReadHeader(ref reader, out var header) || (ulong)reader.Remaining < header.ContentBytes)
             return false;
-        var kind = GetTagWireType((uint)tag);
-        var value = 0UL;
-        if (kind is WireType.Varint or WireType.LengthDelimited && !Varint.TryRead(ref rest, out value))
-            return false;
-        var size = kind switch
-        {
-            WireType.LengthDelimited => (long)value,
-            WireType.Fixed64 => sizeof(long),
-            WireType.Fixed32 => sizeof(int),
-            _ => 0,
-        };
-        var start = head.Length - rest.Length;
-        if (buffer.Length < start + size)
-            return false;
-        field = new(GetTagFieldNumber((uint)tag), buffer.Slice(0, start + size), buffer.Slice(start, size));
+        var size = (long)header.ContentBytes;
+        field = new(header.Number, buffer.Slice(0, reader.Consumed + size), buffer.Slice(reader.Consumed, size));
         return true;
     }
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
+using Store.Raft.Log;
 using Store.State.Engine;
 
 namespace Store.State.Commands;
@@ -17,13 +18,13 @@ public static class LoggedCommand
     /// </summary>
     /// <returns>
     /// The command, or <c>null</c> if the data is not a valid command in any software version. The result is the same
-    /// on every member. It may reference <paramref name="data"/>.
+    /// on every member.
     /// </returns>
     public static Command? TryRead(ReadOnlyMemory<byte> data)
     {
         try
         {
-            return PutCommand.TryRead(data) ?? Command.Parser.ParseFrom(data.Span);
+            return Command.Parser.ParseFrom(data.Span);
         }
         catch (InvalidProtocolBufferException)
         {
@@ -31,19 +32,26 @@ public static class LoggedCommand
         }
     }
 
+    /// <summary>Returns the request ID of a command, or zero if it has none. The ID is the first field.</summary>
+    public static ulong RequestIdOf(Entry entry)
+    {
+        var data = entry.Data.Span;
+        if (entry.Kind != EntryKind.Normal || !ProtobufReader.TryReadHeader(ref data, out var first))
+            return 0;
+        return first is { Number: Command.RequestIdFieldNumber, WireType: WireFormat.WireType.Varint }
+            ? first.Value
+            : 0;
+    }
+
     /// <summary>
     /// Returns <see cref="Command.Turn"/> without parsing the operation, which can take milliseconds.
     /// </summary>
     internal static Turn? TurnOf(ReadOnlySpan<byte> data)
     {
-        while (Varint.TryRead(ref data, out var tag) && Varint.TryRead(ref data, out var number))
+        while (ProtobufReader.TryReadField(ref data, out var field, out var content))
         {
-            if (WireFormat.GetTagWireType((uint)tag) == WireFormat.WireType.Varint)
-                continue;
-            if (!Varint.TryReadBytes(ref data, number, out var field))
-                return null;
-            if (WireFormat.GetTagFieldNumber((uint)tag) == Command.TurnFieldNumber)
-                return TryReadTurn(field);
+            if (field is { Number: Command.TurnFieldNumber, HasContent: true })
+                return TryReadTurn(content);
         }
         return null;
     }
@@ -64,8 +72,8 @@ public static class LoggedCommand
     {
         try
         {
-#pragma warning disable RS0030 // Protobuf accepts parser limits only for streams, and a MemoryStream does no I/O.
-            using var bytes = new MemoryStream(data.ToArray(), writable: false);
+#pragma warning disable RS0030 // Protobuf accepts parser limits only for streams, and this stream does no I/O.
+            using var bytes = new ReadOnlyMemoryStream(data);
 #pragma warning restore RS0030
             using var input = CodedInputStream.CreateWithLimits(bytes, int.MaxValue, MaxNestingDepth);
             return Command.Parser.ParseFrom(input);
@@ -116,28 +124,11 @@ public static class LoggedCommand
     /// </summary>
     static bool HasKnownOperation(ReadOnlySpan<byte> command)
     {
-        const ulong Number = 0,
-            Message = 2;
-        while (Varint.TryRead(ref command, out var tag))
+        while (ProtobufReader.TryReadField(ref command, out var field, out _))
         {
-            ulong length = 0;
-            switch (tag & 7)
-            {
-                case Number when Varint.TryRead(ref command, out _):
-                    break;
-                case Message when IsOperation(tag >> 3):
-                    return true;
-                case Message when Varint.TryRead(ref command, out length):
-                    break;
-                default:
-                    return false;
-            }
-            if (!Varint.TryReadBytes(ref command, length, out _))
-                return false;
+            if (field.HasContent && CommandTable.Find((Command.OperationOneofCase)field.Number) is not null)
+                return true;
         }
         return false;
     }
-
-    static bool IsOperation(ulong field) =>
-        field <= int.MaxValue && CommandTable.Find((Command.OperationOneofCase)field) is not null;
 }

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
+
 namespace Store.State.Engine;
 
-/// <summary>Reads and writes protobuf varints for hand-written encoders and decoders.</summary>
+/// <summary>Reads and writes protobuf varints.</summary>
 public static class Varint
 {
     /// <summary>Returns the encoded size of a number, from 1 to 10 bytes.</summary>
@@ -22,6 +24,7 @@ public static class Varint
     /// <summary>
     /// Tries to read a number. Returns <c>false</c> if the input is truncated or the number exceeds 64 bits.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(scoped ref ReadOnlySpan<byte> bytes, out ulong number)
     {
         number = 0;
@@ -34,18 +37,5 @@ public static class Varint
             return true;
         }
         return false;
-    }
-
-    /// <summary>
-    /// Tries to read the next <paramref name="length"/> bytes. Returns <c>false</c> if fewer bytes remain.
-    /// </summary>
-    public static bool TryReadBytes(scoped ref ReadOnlySpan<byte> bytes, ulong length, out ReadOnlySpan<byte> result)
-    {
-        result = default;
-        if (length > (ulong)bytes.Length)
-            return false;
-        result = bytes[..(int)length];
-        bytes = bytes[(int)length..];
-        return true;
     }
 }

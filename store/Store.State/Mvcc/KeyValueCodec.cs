@@ -57,27 +57,26 @@ static class KeyValueCodec
         while (!encoded.IsEmpty)
         {
             var tag = encoded[0];
-            encoded = encoded[1..];
-            var number = ReadVarint(ref encoded);
+            Invariant.Require(ProtobufReader.TryReadField(ref encoded, out var field, out var content));
             switch (tag)
             {
                 case KeyTag:
-                    fields.Key = ReadBytes(ref encoded, number);
+                    fields.Key = content;
                     break;
                 case CreateTag:
-                    fields.Create = (long)number;
+                    fields.Create = (long)field.Value;
                     break;
                 case ModTag:
-                    fields.Mod = (long)number;
+                    fields.Mod = (long)field.Value;
                     break;
                 case VersionTag:
-                    fields.Version = (long)number;
+                    fields.Version = (long)field.Value;
                     break;
                 case ValueTag:
-                    fields.Value = ReadBytes(ref encoded, number);
+                    fields.Value = content;
                     break;
                 case LeaseTag:
-                    fields.Lease = (long)number;
+                    fields.Lease = (long)field.Value;
                     break;
                 default:
                     Invariant.Require(tag is KeyTag);
@@ -115,18 +114,6 @@ static class KeyValueCodec
         buffer[0] = tag;
         buffer = buffer[1..];
         Varint.Write(ref buffer, (ulong)number);
-    }
-
-    static ulong ReadVarint(scoped ref ReadOnlySpan<byte> encoded)
-    {
-        Invariant.Require(Varint.TryRead(ref encoded, out var number));
-        return number;
-    }
-
-    static ReadOnlySpan<byte> ReadBytes(scoped ref ReadOnlySpan<byte> encoded, ulong length)
-    {
-        Invariant.Require(Varint.TryReadBytes(ref encoded, length, out var bytes));
-        return bytes;
     }
 }
 

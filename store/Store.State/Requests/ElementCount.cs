@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Store.State.Engine;
 
 namespace Store.State.Requests;
 
@@ -44,7 +46,7 @@ public ref struct ElementCount
         {
             if (!TryReadField(end, out var number, out var fieldEnd))
                 return false;
-            var field = type.FindFieldByNumber((int)number);
+            var field = type.FindFieldByNumber(number);
             if (
                 field is { IsRepeated: true, FieldType: not (FieldType.Message or FieldType.String or FieldType.Bytes) }
             )
@@ -65,55 +67,21 @@ public ref struct ElementCount
 
     /// <summary>Reads a field header.</summary>
     /// <param name="field">The field number, or zero if the field is not length-delimited.</param>
-    bool TryReadField(long end, out uint field, out long fieldEnd)
+    bool TryReadField(long end, out int field, out long fieldEnd)
     {
-        const int Number = 0,
-            Fixed64 = 1,
-            Message = 2,
-            Group = 3,
-            Fixed32 = 5;
         field = 0;
         fieldEnd = 0;
-        if (--remaining < 0 || !TryReadNumber(out var tag))
+        if (--remaining < 0 || !ProtobufReader.TryReadHeader(ref reader, out var header))
             return false;
-        ulong length = 0;
-        switch (tag & 7)
-        {
-            case Number when TryReadNumber(out _):
-                break;
-            case Fixed64:
-                length = 8;
-                break;
-            case Message when TryReadNumber(out var bytes):
-                field = tag >> 3;
-                length = bytes;
-                break;
-            case Fixed32:
-                length = 4;
-                break;
-            case Group:
-                // Stop at a protobuf group, which cannot be skipped because it has no length prefix. Clients do not
-                // send groups.
-                remaining = -1;
-                return false;
-            default:
-                return false;
-        }
-        fieldEnd = reader.Consumed + (long)length;
+        // Stop at a protobuf group, which cannot be skipped because it has no length prefix. Clients do not send
+        // groups.
+        if (header.WireType == WireFormat.WireType.StartGroup)
+            remaining = -1;
+        if (!header.HasKnownSize)
+            return false;
+        field = header.HasContent ? header.Number : 0;
+        // The parser discards the bits of a length above 32, so they must not hide the fields that follow.
+        fieldEnd = reader.Consumed + (uint)header.ContentBytes;
         return fieldEnd <= end;
-    }
-
-    /// <summary>Reads a varint and discards the bits above 32, as protobuf does for tags and lengths.</summary>
-    bool TryReadNumber(out uint number)
-    {
-        number = 0;
-        for (var shift = 0; shift < 70 && reader.TryRead(out var next); shift += 7)
-        {
-            if (shift < 32)
-                number |= (uint)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return true;
-        }
-        return false;
     }
 }

@@ -74,15 +74,16 @@ sealed class Commands : Parser
         return (usage.Keys, usage.Leases) == (keys, state.Leases.Count(lease => lease.Tenant == tenant.Id));
     }
 
-    /// <summary>Verifies that the handwritten decoders agree with protobuf.</summary>
+    /// <summary>Verifies that the code that reads single fields agrees with protobuf.</summary>
     static void CompareDecoders(byte[] message)
     {
         _ = LoggedCommand.IsFromLaterVersion(message);
         _ = ElementCount.Count(TxnRequest.Descriptor, new ReadOnlySequence<byte>(message), limit: 8);
-        if (PutCommand.TryRead(message) is { } command)
-            Require(command.Equals(Command.Parser.ParseFrom(message)), "both decoders return the same command");
-        if (PutCommand.TryReadRequest(message) is { } put)
-            Require(put.Equals(PutRequest.Parser.ParseFrom(message)), "both decoders return the same put request");
+        if (LoggedCommand.TryRead(message) is { OperationCase: not Command.OperationOneofCase.None } command)
+        {
+            var entry = new Entry(default, default, EntryKind.Normal, command.ToByteArray());
+            Require(LoggedCommand.RequestIdOf(entry) == command.RequestId, "both decoders return the same request ID");
+        }
     }
 
     static void RestoreSnapshot(StateView view)
