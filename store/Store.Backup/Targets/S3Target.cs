@@ -78,7 +78,7 @@ public sealed class S3Target : ObjectStoreTarget
         {
             BucketName = options.Bucket,
             Key = key,
-            InputStream = new MemoryStream(content.ToArray(), writable: false),
+            InputStream = new ReadOnlyMemoryStream(content),
             UseChunkEncoding = false,
             MD5Digest = options.Endpoint is null ? null : Digest(content.Span),
             IfNoneMatch = ifAbsent ? "*" : null,

@@ -49,7 +49,7 @@ public static class GrpcFrame
     /// <exception cref="InvalidDataException">The payload is not valid gzip.</exception>
     public static byte[]? Decompress(ReadOnlySequence<byte> payload, int maxBytes)
     {
-        using var gzip = new GZipStream(new MemoryStream(payload.ToArray()), CompressionMode.Decompress);
+        using var gzip = new GZipStream(new ReadOnlySequenceStream(payload), CompressionMode.Decompress);
         using var plain = new MemoryStream();
         var piece = new byte[16 * 1024];
         while (gzip.Read(piece) is > 0 and var count)
