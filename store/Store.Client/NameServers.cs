@@ -1,13 +1,14 @@
 using System.Net;
-using DnsClient;
-using DnsClient.Protocol;
+using System.Net.Sockets;
 
 namespace Store.Client;
 
-/// <summary>Sends the DNS queries that .NET's resolver does not support.</summary>
+/// <summary>Reads the system's DNS configuration, and sends a query to its name servers in turn.</summary>
 static class NameServers
 {
     const int DnsPort = 53;
+
+    static readonly TimeSpan ServerTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the name servers and the search domains in /etc/resolv.conf.</summary>
     public static (IPEndPoint[] Servers, string[] Domains) ReadSystemConfiguration()
@@ -36,50 +37,46 @@ static class NameServers
     }
 
     /// <summary>
-    /// Returns the records from the first server that responds. This method iterates over the servers itself, because
-    /// DnsClient would also try the next server after NXDOMAIN and fail if that server is down.
+    /// Returns the records from the first server that answers. Given all servers, <see cref="DnsResolver"/> would stop
+    /// at one that returns an error such as SERVFAIL, and would wait for a silent one several times.
     /// </summary>
-    /// <exception cref="IOException">No server responded.</exception>
-    public static async Task<IReadOnlyList<DnsResourceRecord>> QueryAsync(
+    /// <param name="name">The name or address in the query, for the error message.</param>
+    /// <exception cref="IOException">No server answered.</exception>
+    public static async Task<IReadOnlyList<TRecord>> QueryAsync<TRecord>(
         IReadOnlyList<IPEndPoint> servers,
         string name,
-        QueryType type,
+        Func<DnsResolver, CancellationToken, Task<DnsResult<TRecord>>> query,
         CancellationToken cancellationToken
     )
     {
         var failure = "";
         foreach (var server in servers)
         {
+            await using var resolver = new DnsResolver(new DnsResolverOptions { Servers = [server] });
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(ServerTimeout);
             try
             {
-                var response = await ClientOf(server).QueryAsync(name, type, QueryClass.IN, cancellationToken);
-                var code = response.Header.ResponseCode;
-                if (code is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain)
-                    return response.Answers;
-                failure = $"{server}: the server returned error {(int)code}";
+                var result = await query(resolver, timeout.Token);
+                if (result.ResponseCode is DnsResponseCode.NoError or DnsResponseCode.NxDomain)
+                    return result.Records;
+                failure = $"{server}: the server returned error {(int)result.ResponseCode}";
             }
-            catch (DnsResponseParseException)
+            catch (InvalidDataException)
             {
                 failure = $"{server}: the response is malformed";
             }
-            catch (Exception exception) when (exception is DnsResponseException or ArgumentException)
+            catch (Exception exception) when (exception is OperationCanceledException or TimeoutException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                failure = $"{server}: {exception.GetBaseException().Message}";
+                failure = $"{server}: the server did not respond";
+            }
+            catch (Exception exception) when (exception is SocketException or IOException or ArgumentException)
+            {
+                failure = $"{server}: {exception.Message}";
             }
         }
 
         throw new IOException($"looking up {name}: {failure}");
     }
-
-    static LookupClient ClientOf(IPEndPoint server) =>
-        new(
-            new LookupClientOptions(server)
-            {
-                Timeout = TimeSpan.FromSeconds(3),
-                Retries = 0,
-                // Disables EDNS, which some forwarders reject. Larger responses fall back to TCP.
-                ExtendedDnsBufferSize = DnsQueryOptions.MinimumBufferSize,
-            }
-        );
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using DnsClient;
 
 namespace Store.Client;
 
@@ -24,11 +23,11 @@ public sealed class ReverseResolver(IReadOnlyList<IPEndPoint> servers, string ho
         {
             var records = await NameServers.QueryAsync(
                 servers,
-                address.GetArpaName(),
-                QueryType.PTR,
+                address.ToString(),
+                (resolver, token) => resolver.ResolvePtrAsync(address, token),
                 cancellationToken
             );
-            return [.. records.PtrRecords().Select(record => record.PtrDomainName.Value.TrimEnd('.'))];
+            return [.. records.Select(record => record.Name.TrimEnd('.'))];
         }
         catch (IOException)
         {

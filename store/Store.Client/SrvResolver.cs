@@ -1,17 +1,12 @@
 using System.Collections.Immutable;
 using System.Net;
-using DnsClient;
-using SrvRecord = DnsClient.Protocol.SrvRecord;
 
 namespace Store.Client;
 
 /// <summary>The target host and port of an SRV record (RFC 2782).</summary>
 public readonly record struct SrvTarget(string Host, int Port);
 
-/// <summary>
-/// Resolves SRV records. DnsClient sends the queries, and this class adds support for search domains, which DnsClient
-/// lacks.
-/// </summary>
+/// <summary>Resolves SRV records with search domains, which <see cref="DnsResolver"/> does not apply.</summary>
 /// <param name="domains">The search domains to try if a name does not resolve as given.</param>
 public sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<string> domains)
 {
@@ -62,9 +57,14 @@ public sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadO
 
     async Task<ImmutableArray<SrvTarget>> QueryAsync(string name, CancellationToken cancellationToken)
     {
-        var records = await NameServers.QueryAsync(servers, name, QueryType.SRV, cancellationToken);
-        return [.. records.SrvRecords().OrderBy(record => record.Priority).Select(TargetOf)];
+        var records = await NameServers.QueryAsync(
+            servers,
+            name,
+            (resolver, token) => resolver.ResolveSrvAsync(name, token),
+            cancellationToken
+        );
+        return [.. records.OrderBy(record => record.Priority).Select(TargetOf)];
     }
 
-    static SrvTarget TargetOf(SrvRecord record) => new(record.Target.Value.TrimEnd('.'), record.Port);
+    static SrvTarget TargetOf(SrvRecord record) => new(record.Target.TrimEnd('.'), record.Port);
 }

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Store.Storage.Files;
-using ZstdSharp;
 
 namespace Store.Backup.Format;
 
@@ -34,6 +34,12 @@ static class PartCodec
     const int SealBytes = NonceBytes + TagBytes;
     const byte Format = 1,
         Encrypted = 1;
+
+    /// <summary>
+    /// Limits the window that a frame can make the decoder allocate to <see cref="MaxPlainBytes"/>. The encoder uses
+    /// 2 MiB.
+    /// </summary>
+    const int MaxWindowLog2 = 24;
 
     static ReadOnlySpan<byte> Magic => "SCBP"u8;
 
@@ -121,18 +127,25 @@ static class PartCodec
         int number
     )
     {
-        using var decompressor = new Decompressor();
+        using var decompressor = new ZstandardDecoder(MaxWindowLog2);
         var chunk = new byte[Disk.MaxCallBytes];
         for (var status = OperationStatus.DestinationTooSmall; status != OperationStatus.Done; )
         {
-            status = decompressor.UnwrapStream(frame.Span, chunk, out var consumed, out var written);
+            int consumed,
+                written;
+            try
+            {
+                status = decompressor.Decompress(frame.Span, chunk, out consumed, out written);
+            }
+            catch (Exception exception) when (exception is IOException or InvalidDataException)
+            {
+                // The frame requires a larger window or a dictionary.
+                throw Damaged(backup, number, "it cannot be decompressed");
+            }
             frame = frame[consumed..];
             length -= written;
-            // If the output buffer is full, the input that was already consumed may still produce more output.
-            var isTruncated = status == OperationStatus.NeedMoreData && written < chunk.Length;
             if (
-                status == OperationStatus.InvalidData
-                || isTruncated
+                status is OperationStatus.InvalidData or OperationStatus.NeedMoreData
                 || length < 0
                 || (status == OperationStatus.Done && length > 0)
             )

@@ -1,5 +1,5 @@
 using System.Buffers;
-using ZstdSharp;
+using System.IO.Compression;
 
 namespace Store.Backup.Format;
 
@@ -17,7 +17,7 @@ sealed class PartEncoder(DataKey? key, string backup) : IDisposable
 
     const int OutputBytes = 64 << 10;
 
-    readonly Compressor compressor = new(Level);
+    readonly ZstandardEncoder compressor = new(Level);
     readonly ArrayBufferWriter<byte> part = new();
 
     /// <summary>The number of content bytes in the current part.</summary>
@@ -41,6 +41,7 @@ sealed class PartEncoder(DataKey? key, string backup) : IDisposable
         Compress([], isEnd: true);
         var finished = part.WrittenSpan.ToArray();
         PartCodec.Seal(finished, PlainBytes, key, backup, number);
+        compressor.Reset();
         part.ResetWrittenCount();
         PlainBytes = 0;
         return finished;
@@ -55,7 +56,7 @@ sealed class PartEncoder(DataKey? key, string backup) : IDisposable
         }
         for (var status = OperationStatus.DestinationTooSmall; status != OperationStatus.Done; )
         {
-            status = compressor.WrapStream(plain, part.GetSpan(OutputBytes), out var consumed, out var written, isEnd);
+            status = compressor.Compress(plain, part.GetSpan(OutputBytes), out var consumed, out var written, isEnd);
             Raft.Invariant.Require(status != OperationStatus.InvalidData);
             part.Advance(written);
             plain = plain[consumed..];

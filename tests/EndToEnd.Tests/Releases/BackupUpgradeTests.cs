@@ -77,6 +77,59 @@ public sealed class BackupUpgradeTests
         }
     }
 
+    /// <summary>The full backup has two parts, and the last values are in incremental backups.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_previous_version_restores_the_content_that_this_version_backed_up(bool isEncrypted)
+    {
+        await using var cluster = LoopbackCluster.Create(Product.Store, 1);
+        var member = cluster[0];
+        await InstallAsync(member, Binaries.PreviousStore);
+        await member.WaitUntilReadyAsync(Token);
+        var key = Path.Combine(member.DirectoryPath, "key");
+        await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), Token);
+        string[] encryption = isEncrypted ? [$"--encryption-key-file={key}"] : [];
+        List<ByteString> values = [];
+        await using (var agent = CreateAgent(member, encryption))
+        {
+            var revision = await PutValuesAsync(count: 18);
+            await InstallAsync(agent, Binaries.Store);
+            await BackedUpAsync(agent, revision);
+            await BackedUpAsync(agent, await PutValuesAsync(count: 2));
+        }
+
+        await member.StopAsync();
+        Directory.Delete(member.DataDirectory, recursive: true);
+        var location = $"--location={LocationOf(member)}";
+        await SnapshotRestore.RunAsync(Binaries.PreviousStore, cluster, member, location, encryption);
+        await InstallAsync(member, Binaries.PreviousStore);
+        await member.WaitUntilReadyAsync(Token);
+
+        foreach (var (index, value) in values.Index())
+        {
+            var range = new RangeRequest { Key = KeyOf(index) };
+            var restored = await new KV.KVClient(member.Channel).RangeAsync(range, cancellationToken: Token);
+            Assert.True(value == Assert.Single(restored.Kvs).Value, $"value {index} differs");
+        }
+
+        async Task<long> PutValuesAsync(int count)
+        {
+            var revision = 0L;
+            for (var i = 0; i < count; i++)
+            {
+                var value = ByteString.CopyFromUtf8(RandomNumberGenerator.GetHexString(1 << 20));
+                var put = new PutRequest { Key = KeyOf(values.Count), Value = value };
+                values.Add(value);
+                var response = await new KV.KVClient(member.Channel).PutAsync(put, cancellationToken: Token);
+                revision = response.Header.Revision;
+            }
+            return revision;
+        }
+
+        static ByteString KeyOf(int index) => ByteString.CopyFromUtf8($"key-{index}");
+    }
+
     static string LocationOf(MemberProcess member) => Path.Combine(member.DirectoryPath, "backups");
 
     /// <summary>Unlike a <see cref="BackupAgent"/>, it gets only flags that the last release has.</summary>

@@ -26,6 +26,40 @@ public sealed class PartTests
     }
 
     [Fact]
+    public void Each_part_of_an_encoder_decodes_on_its_own()
+    {
+        var plain = new byte[300_000];
+        new Random(1).NextBytes(plain);
+        using var encoder = new PartEncoder(key: null, "a");
+        for (var number = 0; number < 3; number++)
+        {
+            Assert.True(encoder.Add(plain).IsEmpty);
+            Assert.Equal(plain, Decode(encoder.Finish(number), null, "a", number));
+        }
+    }
+
+    /// <summary>The frame has no content size, checksum or dictionary, and a window of 2 MiB.</summary>
+    [Fact]
+    public void The_frame_header_is_that_of_the_first_release() =>
+        Assert.Equal("28B52FFD0058", Convert.ToHexString(Encode(new byte[10], null), PartCodec.FrameOffset(null), 6));
+
+    /// <param name="frame">The frame after its magic number. The valid frame for the content is 0058 090000 61.</param>
+    [Theory]
+    [InlineData("a window of 32 MiB", "0078 090000 61")]
+    [InlineData("a dictionary", "015807 090000 61")]
+    [InlineData("more content than declared", "0058 110000 6161")]
+    [InlineData("less content than declared", "0058 010000")]
+    [InlineData("no last block", "0058 080000 61")]
+    public void An_unacceptable_frame_is_reported_as_damage(string fault, string frame)
+    {
+        Assert.Equal("a"u8.ToArray(), Decode(PartOf("0058 090000 61"), null, "a", 1));
+        Assert.Contains("cannot be decompressed", Fail(PartOf(frame), null, fault, 1), StringComparison.Ordinal);
+
+        static byte[] PartOf(string frame) =>
+            [.. "SCBP"u8, 1, 0, 0, 0, 0, 0, 0, 1, .. Convert.FromHexString(string.Concat($"28B52FFD {frame}".Split()))];
+    }
+
+    [Fact]
     public void An_encrypted_part_decodes_only_if_it_is_intact_in_its_original_position_and_has_its_key()
     {
         var part = Encode(new byte[100], Key);

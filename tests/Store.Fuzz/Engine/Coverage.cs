@@ -12,7 +12,7 @@ sealed unsafe class Coverage
     /// <summary>
     /// The third-party libraries that parse untrusted input. They are instrumented along with the store's assemblies.
     /// </summary>
-    static readonly string[] Libraries = ["Google.Protobuf.dll", "YamlDotNet.dll", "ZstdSharp.dll"];
+    static readonly string[] Libraries = ["Google.Protobuf.dll", "YamlDotNet.dll"];
 
     readonly byte[] reached = new byte[Counters];
 

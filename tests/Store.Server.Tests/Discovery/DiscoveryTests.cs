@@ -246,11 +246,21 @@ public class DiscoveryTests
         Assert.EndsWith("error 2", failure.Message, StringComparison.Ordinal);
     }
 
-    /// <param name="target">The name in the SRV record: a compression pointer to itself, or a truncated label.</param>
-    [Theory]
-    [InlineData(new byte[] { 0xC0, 39 })]
-    [InlineData(new byte[] { 9 })]
-    public async Task A_malformed_DNS_response_produces_a_single_line_error(byte[] target)
+    [Fact]
+    public async Task A_malformed_DNS_response_produces_a_single_line_error()
+    {
+        byte[] truncatedLabel = [9];
+        var error = await Assert.ThrowsAsync<IOException>(() => FindWithTargetAsync(truncatedLabel));
+        Assert.Matches(@"\Alooking up a\.b: \S+: the response is malformed\z", error.Message);
+    }
+
+    [Fact]
+    public async Task An_SRV_record_whose_target_is_a_pointer_to_itself_is_ignored() =>
+        Assert.Empty(await FindWithTargetAsync([0xC0, 39]));
+
+    /// <summary>Looks up a name on a server that answers with one SRV record.</summary>
+    /// <param name="target">The encoded name in the record.</param>
+    static async Task<SrvTarget[]> FindWithTargetAsync(byte[] target)
     {
         using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var lookup = new SrvResolver([(IPEndPoint)server.Client.LocalEndPoint!]).FindAsync("a.b", Token);
@@ -263,7 +273,7 @@ public class DiscoveryTests
         ];
         (response[2], response[3], response[7]) = (0x81, 0x80, 1);
         await server.SendAsync(response, query.RemoteEndPoint, Token);
-        Assert.DoesNotContain('\n', (await Assert.ThrowsAsync<IOException>(() => lookup)).Message);
+        return [.. await lookup];
     }
 
     /// <summary>

@@ -6,7 +6,7 @@ namespace Store.Server.Tests;
 
 /// <summary>
 /// A DNS server on loopback that serves a fixed set of SRV records, or their hosts for a PTR query. Like a real server,
-/// it compresses record names with a pointer to the question.
+/// it compresses record names with a pointer to the question, and sends a large answer only over TCP.
 /// </summary>
 sealed class FakeDnsServer : IDisposable
 {
@@ -14,34 +14,65 @@ sealed class FakeDnsServer : IDisposable
     public const string FailingDomain = "unreached";
 
     const byte PtrType = 12;
+    const int MaxDatagramBytes = 512;
 
-    readonly UdpClient socket = new(new IPEndPoint(IPAddress.Loopback, 0));
+    readonly UdpClient socket = new(new IPEndPoint(IPAddress.Loopback, Ports.Allocate()));
+    readonly TcpListener listener;
     readonly Dictionary<string, (int Priority, int Port, string Host)[]> records;
 
     public FakeDnsServer(Dictionary<string, (int Priority, int Port, string Host)[]> records)
     {
         this.records = records;
-        _ = ServeAsync();
+        listener = new(EndPoint);
+        listener.Start();
+        _ = ServeAsync(AnswerDatagramAsync);
+        _ = ServeAsync(AnswerConnectionAsync);
     }
 
     public IPEndPoint EndPoint => (IPEndPoint)socket.Client.LocalEndPoint!;
 
-    public void Dispose() => socket.Dispose();
+    public void Dispose()
+    {
+        socket.Dispose();
+        listener.Dispose();
+    }
 
-    async Task ServeAsync()
+    static async Task ServeAsync(Func<Task> answerNext)
     {
         try
         {
             while (true)
-            {
-                var datagram = await socket.ReceiveAsync();
-                await socket.SendAsync(Respond(datagram.Buffer), datagram.RemoteEndPoint);
-            }
+                await answerNext();
         }
         catch (Exception exception) when (exception is ObjectDisposedException or SocketException)
         {
             // The test has finished and closed the socket.
         }
+    }
+
+    async Task AnswerDatagramAsync()
+    {
+        var datagram = await socket.ReceiveAsync();
+        var response = Respond(datagram.Buffer);
+        if (response.Length > MaxDatagramBytes)
+        {
+            // Returns only the question, with the flag for a truncated response.
+            response = datagram.Buffer;
+            (response[2], response[3]) = (0x83, 0x80);
+        }
+        await socket.SendAsync(response, datagram.RemoteEndPoint);
+    }
+
+    async Task AnswerConnectionAsync()
+    {
+        using var client = await listener.AcceptTcpClientAsync();
+        var stream = client.GetStream();
+        var length = new byte[2];
+        await stream.ReadExactlyAsync(length);
+        var query = new byte[length[0] << 8 | length[1]];
+        await stream.ReadExactlyAsync(query);
+        var response = Respond(query);
+        await stream.WriteAsync((byte[])[(byte)(response.Length >> 8), (byte)response.Length, .. response]);
     }
 
     byte[] Respond(byte[] datagram)
