@@ -1,6 +1,6 @@
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
 
@@ -12,24 +12,26 @@ namespace Store.Client;
 /// </summary>
 public sealed class MemberClient : IDisposable
 {
+    const string TokenHeader = "token";
+
     static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The shortest keepalive time and timeout that <see cref="SocketsHttpHandler"/> accepts.</summary>
-    static readonly TimeSpan MinKeepAlive = TimeSpan.FromSeconds(1);
-
+    readonly Func<MemberOptions, HttpMessageHandler> createHandler;
     readonly GrpcChannel channel;
-    readonly HttpClient http;
+    readonly Lazy<HttpClient> http;
     string? token;
     volatile bool hasConnected;
 
+    /// <param name="createHandler">Replaces the network, for a simulation.</param>
     /// <exception cref="ClientException">The CA bundle cannot be read.</exception>
-    public MemberClient(MemberOptions options)
+    public MemberClient(MemberOptions options, Func<MemberOptions, HttpMessageHandler>? createHandler = null)
     {
         Options = options;
+        this.createHandler = createHandler ?? MemberTransport.CreateHandler;
         if (options.CAFile is { } file)
-            _ = CertificateFiles.ReadCACertificates(file);
-        channel = OpenChannel(options.Endpoint);
-        http = new HttpClient(CreateHandler(options.Endpoint));
+            _ = CredentialFiles.ReadCAs(file);
+        channel = OpenChannel(options);
+        http = new(() => new HttpClient(this.createHandler(options)));
     }
 
     public MemberOptions Options { get; }
@@ -119,6 +121,14 @@ public sealed class MemberClient : IDisposable
         }
     }
 
+    /// <summary>
+    /// Returns an invoker for a caller that shares one token between the members of a cluster. It does not renew the
+    /// token or set deadlines, and its failures are thrown as <see cref="RpcException"/>.
+    /// </summary>
+    /// <param name="sharedToken">The token, or <c>null</c> for unauthenticated calls.</param>
+    public CallInvoker WithToken(string? sharedToken) =>
+        channel.Intercept(headers => sharedToken is null ? headers : [.. headers, new(TokenHeader, sharedToken)]);
+
     /// <summary>Sends an HTTP GET request with this client's TLS settings.</summary>
     /// <exception cref="HttpRequestException">The member cannot be reached.</exception>
     public async Task<HttpResponseMessage> GetAsync(string path, string? authToken, CancellationToken cancellationToken)
@@ -126,7 +136,7 @@ public sealed class MemberClient : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(HttpUrlOf(Options.Endpoint), path));
         if (authToken is not null)
             request.Headers.TryAddWithoutValidation("Authorization", authToken);
-        return await http.SendAsync(request, cancellationToken);
+        return await http.Value.SendAsync(request, cancellationToken);
     }
 
     /// <summary>
@@ -141,26 +151,30 @@ public sealed class MemberClient : IDisposable
     }
 
     /// <summary>Opens a channel to another member with this client's settings. The caller must dispose it.</summary>
-    public GrpcChannel OpenChannel(Uri endpoint) =>
-        GrpcChannel.ForAddress(
-            HttpUrlOf(endpoint),
-            new GrpcChannelOptions
-            {
-                HttpHandler = CreateHandler(endpoint),
-                DisposeHttpClient = true,
-                // The default backoff grows to two minutes, for which two primaries would outlast a partition.
-                InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
-                MaxReconnectBackoff = TimeSpan.FromSeconds(1),
-                MaxSendMessageSize = Options.MaxRequestBytes,
-                MaxReceiveMessageSize = Options.MaxResponseBytes,
-            }
-        );
+    public GrpcChannel OpenChannel(Uri endpoint) => OpenChannel(Options with { Endpoint = endpoint, Address = null });
 
     public void Dispose()
     {
         channel.Dispose();
-        http.Dispose();
+        if (http.IsValueCreated)
+            http.Value.Dispose();
     }
+
+    /// <remarks>
+    /// The handler opens the connections, so gRPC adds no reconnect backoff. Its default grows to two minutes, for
+    /// which two primaries would outlast a partition.
+    /// </remarks>
+    GrpcChannel OpenChannel(MemberOptions member) =>
+        GrpcChannel.ForAddress(
+            HttpUrlOf(member.Endpoint),
+            new GrpcChannelOptions
+            {
+                HttpHandler = createHandler(member),
+                DisposeHttpClient = true,
+                MaxSendMessageSize = member.MaxRequestBytes,
+                MaxReceiveMessageSize = member.MaxResponseBytes,
+            }
+        );
 
     ClientException Unreachable(Exception cause, RpcException failure) =>
         new(
@@ -178,7 +192,7 @@ public sealed class MemberClient : IDisposable
         try
         {
             var current = token ??= await AuthenticateAsync(user, cancellationToken);
-            return new Metadata { { "token", current } };
+            return new Metadata { { TokenHeader, current } };
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
         {
@@ -198,48 +212,5 @@ public sealed class MemberClient : IDisposable
         return response.Token;
     }
 
-    SocketsHttpHandler CreateHandler(Uri endpoint)
-    {
-        var trust = new ServerTrust(Options.CAFile, caAdvice: "specify its CA with --cacert");
-        var handler = new SocketsHttpHandler
-        {
-            ConnectTimeout = Options.DialTimeout ?? MemberOptions.DefaultDialTimeout,
-            KeepAlivePingDelay = KeepAlive(Options.KeepAliveTime),
-            KeepAlivePingTimeout = KeepAlive(Options.KeepAliveTimeout),
-            // Docker sets HTTP_PROXY in containers. .NET would use the proxy even for a member at 127.0.0.1, and
-            // proxies do not forward plaintext gRPC.
-            UseProxy = false,
-            SslOptions = trust.SslOptions(Options.InsecureSkipVerify),
-        };
-        if (Options is { CertFile: { } cert, KeyFile: { } key })
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) =>
-                CertificateFiles.ReadCertificate(cert, key);
-        if (MemberOptions.IsUnixSocket(endpoint))
-            handler.ConnectCallback = (_, cancellationToken) => ConnectAsync(endpoint.LocalPath, cancellationToken);
-        return handler;
-    }
-
     static Uri HttpUrlOf(Uri endpoint) => MemberOptions.IsUnixSocket(endpoint) ? new("http://localhost") : endpoint;
-
-    static async ValueTask<Stream> ConnectAsync(string socketPath, CancellationToken cancellationToken)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
-    static TimeSpan KeepAlive(TimeSpan time)
-    {
-        if (time == TimeSpan.Zero)
-            return Timeout.InfiniteTimeSpan;
-        return time < MinKeepAlive ? MinKeepAlive : time;
-    }
 }

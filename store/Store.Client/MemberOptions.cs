@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Security;
+
 namespace Store.Client;
 
 /// <summary>The settings for connecting to a member.</summary>
@@ -8,6 +11,18 @@ public sealed record MemberOptions(Uri Endpoint)
     public static readonly TimeSpan DefaultKeepAlive = TimeSpan.FromSeconds(10);
 
     public static bool IsUnixSocket(Uri endpoint) => endpoint is { Scheme: "unix", Host: "" };
+
+    /// <summary>
+    /// The address to connect to, or <c>null</c> to resolve the endpoint's host. In both cases, the member's
+    /// certificate must be valid for that host.
+    /// </summary>
+    public EndPoint? Address { get; init; }
+
+    /// <summary>
+    /// Returns new TLS options for each handshake, for credentials that are not in files. If it is set, it replaces
+    /// <see cref="CAFile"/>, <see cref="CertFile"/>, <see cref="KeyFile"/> and <see cref="InsecureSkipVerify"/>.
+    /// </summary>
+    public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 
     /// <summary>The CA bundle, or <c>null</c> to use the system trust store.</summary>
     public string? CAFile { get; init; }
@@ -45,8 +60,10 @@ public sealed record MemberOptions(Uri Endpoint)
     /// <summary>The size limit of a response, or <c>null</c> for none.</summary>
     public int? MaxResponseBytes { get; init; }
 
+    /// <summary>The size limit of a response's headers, which include the text of an error.</summary>
+    public int MaxHeaderKiB { get; init; } = 64;
+
     /// <summary>Returns the current password, or <c>null</c> if there is none.</summary>
     /// <exception cref="ClientException">The password file cannot be read.</exception>
-    public string? ReadPassword() =>
-        PasswordFile is null ? Password : CertificateFiles.Read(PasswordFile, File.ReadAllText).Trim();
+    public string? ReadPassword() => PasswordFile is null ? Password : CredentialFiles.ReadSecret(PasswordFile);
 }

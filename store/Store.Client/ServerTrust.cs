@@ -16,10 +16,14 @@ public sealed class ServerTrust(string? caFile, string caAdvice, string? hostAdv
     /// Creates the TLS options. An invalid certificate fails the handshake with a <see cref="ClientException"/> that
     /// explains the reason.
     /// </summary>
-    public SslClientAuthenticationOptions SslOptions(bool insecureSkipVerify) =>
+    /// <param name="certificate">The client certificate, or <c>null</c> for none.</param>
+    public SslClientAuthenticationOptions SslOptions(
+        bool insecureSkipVerify,
+        SslStreamCertificateContext? certificate = null
+    ) =>
         TlsClient.Options(
-            certificate: null,
-            caFile is null || insecureSkipVerify ? null : () => CertificateFiles.ReadCACertificates(caFile),
+            certificate,
+            caFile is null || insecureSkipVerify ? null : () => CredentialFiles.ReadCAs(caFile),
             server =>
                 server.IsValid || insecureSkipVerify
                     ? true

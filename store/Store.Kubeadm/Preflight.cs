@@ -1,7 +1,6 @@
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Store.Cli.Connections;
+using Store.Client;
 using Store.Config;
 using Store.Migrate;
 using Store.Protocol.Etcdserverpb;
@@ -137,7 +136,7 @@ sealed class Preflight(NodeContext node)
             when (e
                     is HttpRequestException
                         or IOException
-                        or CryptographicException
+                        or ClientException
                         or TaskCanceledException { InnerException: TimeoutException }
             )
         {
@@ -148,22 +147,11 @@ sealed class Preflight(NodeContext node)
 
     SslClientAuthenticationOptions PeerTls()
     {
-        var options = new SslClientAuthenticationOptions();
-        if (node.Old.HostFile("peer-cert-file") is { } certificate)
-        {
-            var own = X509Certificate2.CreateFromPemFile(certificate, node.Old.HostFile("peer-key-file"));
-            options.LocalCertificateSelectionCallback = (_, _, _, _, _) => own;
-        }
-        if (node.Old.HostFile("peer-trusted-ca-file") is { } trusted)
-        {
-            options.CertificateChainPolicy = new()
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(trusted);
-        }
-        return options;
+        var certificate = node.Old.HostFile("peer-cert-file") is { } file
+            ? CredentialFiles.ReadCertificate(file, node.Old.HostFile("peer-key-file") ?? file)
+            : null;
+        var trust = new ServerTrust(node.Old.HostFile("peer-trusted-ca-file"), "set --peer-trusted-ca-file");
+        return trust.SslOptions(insecureSkipVerify: false, certificate);
     }
 
     /// <summary>The first node holds a snapshot and the copy at the same time. Every node keeps its old data.</summary>

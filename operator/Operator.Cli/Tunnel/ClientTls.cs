@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Operator.Api;
@@ -27,19 +26,16 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
         var secret = await kubectl.GetAsync<V1Secret>(name, $"the client certificate in Secret {name} is required");
         try
         {
-            var trusted = new X509Certificate2Collection();
-            var chain = new X509Certificate2Collection();
-            trusted.ImportFromPem(Entry(secret, CertificateSecret.CAEntry));
-            var pem = Entry(secret, CertificateSecret.CertificateEntry);
-            chain.ImportFromPem(pem);
-            var own = X509Certificate2.CreateFromPem(pem, Entry(secret, CertificateSecret.KeyEntry));
-            var context = SslStreamCertificateContext.Create(own, chain, offline: true);
+            var trusted = Pem(CertificateSecret.CAEntry).Certificates();
+            var context = Pem(CertificateSecret.CertificateEntry).WithKey(Pem(CertificateSecret.KeyEntry));
             return new(member.Host(cluster.Namespace()), trusted, context);
         }
-        catch (Exception error) when (error is CryptographicException or ArgumentException)
+        catch (PemException error)
         {
             throw new PluginException($"Secret {name} does not contain a valid certificate: {error.Message}");
         }
+
+        PemFile Pem(string entry) => PemFile.FromText(entry, Entry(secret, entry));
     }
 
     public static string Entry(V1Secret secret, string key) =>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Operator.Core.Tls;
+using Store.Tls;
 
 namespace Operator.Controller.Certificates;
 
@@ -52,7 +53,7 @@ static class CertificateSigner
         DateTime now
     )
     {
-        using var signer = X509Certificate2.CreateFromPem(ca.Pem, ca.KeyPem);
+        using var signer = PemFile.FromText("the CA", ca.Pem).Leaf(PemFile.FromText("the CA's key", ca.KeyPem!));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={commonName}", key, HashAlgorithmName.SHA256);
         var extensions = request.CertificateExtensions;

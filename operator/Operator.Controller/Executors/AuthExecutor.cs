@@ -14,7 +14,7 @@ namespace Operator.Controller.Executors;
 /// Executes authentication steps with the current passwords in the Secrets. If a password changed after the step was
 /// planned, the next reconcile corrects the result.
 /// </summary>
-sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginTokens tokens)
+sealed class AuthExecutor(MemberPool members, AuthObserver observer, LoginTokens tokens)
 {
     public async Task<ReconcileError?> ExecuteAsync(
         ObjectWriter writer,

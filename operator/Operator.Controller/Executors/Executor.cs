@@ -21,7 +21,7 @@ namespace Operator.Controller.Executors;
 sealed class Executor(
     KubeApi api,
     Caches caches,
-    MemberClient members,
+    MemberPool members,
     AuthObserver authentication,
     LoginTokens tokens,
     TenantHosts tenants,

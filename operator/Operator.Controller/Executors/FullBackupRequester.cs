@@ -19,7 +19,7 @@ namespace Operator.Controller.Executors;
 /// </summary>
 sealed class FullBackupRequester(
     KubeApi api,
-    MemberClient members,
+    MemberPool members,
     AgentClient agents,
     AuthObserver authentication,
     LeadershipGuard guard,

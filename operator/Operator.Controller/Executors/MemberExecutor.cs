@@ -6,7 +6,7 @@ using Operator.Core.Model;
 namespace Operator.Controller.Executors;
 
 /// <summary>Executes membership changes and leadership transfers.</summary>
-sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
+sealed class MemberExecutor(MemberPool members, LoginTokens tokens)
 {
     public async Task<ReconcileError?> ExecuteAsync(ClusterView view, MemberChange step, CancellationToken cancellation)
     {

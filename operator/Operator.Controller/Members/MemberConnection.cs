@@ -1,49 +1,40 @@
 using System.Net;
-using System.Net.Security;
-using Store.Tls;
+using Store.Client;
 
 namespace Operator.Controller.Members;
 
-/// <summary>Creates the HTTP handler for a connection to a member.</summary>
+/// <summary>Creates the HTTP handler for a connection to a member. The simulation replaces it.</summary>
 /// <param name="shown">Called with the serial number of each trusted certificate that the member presents.</param>
 delegate HttpMessageHandler MemberDialer(MemberEndpoint endpoint, Action<string>? shown);
 
-/// <summary>Creates the HTTP handler for a member, in plaintext or with mTLS.</summary>
+/// <summary>The operator's settings for a connection to a member, which may be hostile.</summary>
 static class MemberConnection
 {
-    public static HttpMessageHandler Open(MemberEndpoint endpoint, Action<string>? shown)
+    /// <summary>
+    /// Longer than a status call waits, because a new operator on a busy node needs seconds for its first handshake.
+    /// The call gives up at its own deadline, and the connection then serves the next reconcile.
+    /// </summary>
+    static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(7);
+
+    public static HttpMessageHandler Open(MemberEndpoint endpoint, Action<string>? shown) =>
+        MemberTransport.CreateHandler(OptionsFor(endpoint, shown));
+
+    public static MemberOptions OptionsFor(MemberEndpoint endpoint, Action<string>? shown)
     {
-        var handler = new SocketsHttpHandler
+        var plaintext = new MemberOptions(new Uri(endpoint.Url))
         {
-            ConnectTimeout = TimeSpan.FromSeconds(1),
-            KeepAlivePingDelay = TimeSpan.FromSeconds(30),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-            UseProxy = false,
-            // Do not follow redirects. A compromised pod could use them to send the operator to addresses that the
-            // attacker cannot reach directly.
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            MaxResponseHeadersLength = 16,
+            DialTimeout = DialTimeout,
+            KeepAliveTime = TimeSpan.FromSeconds(30),
+            KeepAliveTimeout = TimeSpan.FromSeconds(5),
+            MaxResponseBytes = endpoint.MaxResponseBytes,
+            MaxHeaderKiB = 16,
         };
-        if (endpoint.Tls is not { } tls)
-            return handler;
-        handler.ConnectCallback = (_, cancellation) =>
-            SocketDialer.ConnectAsync(new DnsEndPoint(endpoint.Ip, endpoint.Port), source: null, cancellation);
-        var certificate = SslStreamCertificateContext.Create(
-            tls.ClientCertificate,
-            additionalCertificates: null,
-            offline: true
-        );
-        handler.SslOptions = TlsClient.Options(
-            certificate,
-            () => tls.Trusted,
-            server =>
-            {
-                if (server.IsValid)
-                    shown?.Invoke(server.Certificate.SerialNumber.ToLowerInvariant());
-                return server.IsValid;
-            }
-        );
-        return handler;
+        if (endpoint.Tls is not { } trust)
+            return plaintext;
+        return plaintext with
+        {
+            Address = new DnsEndPoint(endpoint.Ip, endpoint.Port),
+            Tls = () => trust.SslOptions(shown),
+        };
     }
 }

@@ -1,5 +1,6 @@
-using System.Security.Cryptography;
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Store.Tls;
 
 namespace Operator.Controller.Members;
 
@@ -33,6 +34,8 @@ sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
 sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
 {
     readonly string sourceFingerprint;
+    readonly X509Certificate2Collection trusted;
+    readonly SslStreamCertificateContext presented;
 
     MemberTrust(string certificate, string key, string caBundle)
     {
@@ -40,8 +43,8 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
         ClientCertificatePem = certificate;
         ClientKeyPem = key;
         TrustedPem = caBundle;
-        Trusted.ImportFromPem(caBundle);
-        ClientCertificate = X509Certificate2.CreateFromPem(certificate, key);
+        trusted = PemFile.FromText("the CA bundle", caBundle).Certificates();
+        presented = PemFile.FromText("the certificate", certificate).WithKey(PemFile.FromText("the key", key));
     }
 
     /// <summary>
@@ -54,7 +57,7 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
         {
             return new MemberTrust(certificate, key, caBundle);
         }
-        catch (CryptographicException)
+        catch (PemException)
         {
             return null;
         }
@@ -66,9 +69,20 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
 
     public string TrustedPem { get; }
 
-    public X509Certificate2 ClientCertificate { get; }
+    public X509Certificate2 ClientCertificate => presented.TargetCertificate;
 
-    public X509Certificate2Collection Trusted { get; } = [];
+    /// <param name="shown">Called with the serial number of the member's certificate, if it is trusted.</param>
+    public SslClientAuthenticationOptions SslOptions(Action<string>? shown) =>
+        TlsClient.Options(
+            presented,
+            () => trusted,
+            server =>
+            {
+                if (server.IsValid)
+                    shown?.Invoke(server.Certificate.SerialNumber.ToLowerInvariant());
+                return server.IsValid;
+            }
+        );
 
     public static string Fingerprint(string certificate, string key, string caBundle) =>
         Core.Model.Fingerprint.Of($"{certificate}\n{key}\n{caBundle}");
@@ -84,7 +98,7 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
     public void Dispose()
     {
         ClientCertificate.Dispose();
-        foreach (var certificate in Trusted)
+        foreach (var certificate in trusted.Concat(presented.IntermediateCertificates))
             certificate.Dispose();
     }
 }

@@ -15,11 +15,11 @@ sealed record MemberError(StatusCode Code, string Detail) : ReconcileError($"{Co
 /// Sends gRPC requests to one member during one reconcile. All requests use the same token, deadline settings and error
 /// handling.
 /// </summary>
-/// <param name="token">The authentication token, or <c>null</c> for unauthenticated calls.</param>
+/// <param name="channel">Returns the member's connection, which adds the token to each call.</param>
 /// <param name="deadlines">
 /// Whether calls have gRPC deadlines. Pass <c>false</c> when time is simulated, because gRPC uses the system clock.
 /// </param>
-sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadlines, CancellationToken cancellation)
+sealed class MemberSession(Func<CallInvoker> channel, bool deadlines, CancellationToken cancellation)
 {
     /// <summary>Long enough for an error that describes both the retained history and the backups.</summary>
     const int MaxDetailLength = 500;
@@ -78,9 +78,5 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
             : "see the member's log for details";
 
     public CallOptions Options(TimeSpan timeout) =>
-        new(
-            token is null ? null : new Metadata { { "token", token } },
-            deadlines ? DateTime.UtcNow + timeout : null,
-            cancellation
-        );
+        new(deadline: deadlines ? DateTime.UtcNow + timeout : null, cancellationToken: cancellation);
 }

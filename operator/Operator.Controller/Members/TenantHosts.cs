@@ -24,7 +24,7 @@ sealed record TenantHost(StoreCluster Cluster, MemberEndpoint? Member, LimitValu
 /// therefore never reads the cluster's Secrets, authenticates or opens a connection.
 /// </summary>
 /// <param name="onChange">Called when a cluster has changed in a way that affects its tenants.</param>
-sealed class TenantHosts(MemberClient members, LoginTokens tokens, Action<ObjectKey> onChange)
+sealed class TenantHosts(MemberPool members, LoginTokens tokens, Action<ObjectKey> onChange)
 {
     readonly ConcurrentDictionary<ObjectKey, TenantHost> hosts = new();
 

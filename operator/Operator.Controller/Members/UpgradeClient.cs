@@ -12,7 +12,7 @@ sealed class UpgradeClient(MemberSession member)
 
     /// <summary>Returns a client, or <c>null</c> if no member is available.</summary>
     public static UpgradeClient? Connect(
-        MemberClient members,
+        MemberPool members,
         ClusterView view,
         string? token,
         CancellationToken cancellation

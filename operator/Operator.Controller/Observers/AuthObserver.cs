@@ -11,7 +11,7 @@ namespace Operator.Controller.Observers;
 /// <summary>
 /// Reads a cluster's password Secrets, authenticates with them, and reports the state of authentication.
 /// </summary>
-sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
+sealed class AuthObserver(KubeApi api, MemberPool members, LoginTokens tokens)
 {
     public string? TokenOf(StoreCluster cluster) => tokens.Find(cluster)?.Token;
 

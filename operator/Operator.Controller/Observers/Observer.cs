@@ -22,7 +22,7 @@ namespace Operator.Controller.Observers;
 sealed class Observer(
     KubeApi api,
     Caches caches,
-    MemberClient members,
+    MemberPool members,
     AgentClient agents,
     AuthObserver authentication,
     TenantHosts hosts,

@@ -8,7 +8,7 @@ using Operator.Core.Replication;
 namespace Operator.Controller.Observers;
 
 /// <summary>Reads a cluster's role and link, and checks the Secret with its key.</summary>
-sealed class ReplicationObserver(KubeApi api, MemberClient members, AuthObserver authentication)
+sealed class ReplicationObserver(KubeApi api, MemberPool members, AuthObserver authentication)
 {
     /// <summary>The role is read even without spec.replication, because the field may have been removed.</summary>
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>

@@ -12,7 +12,7 @@ using Operator.Core.Tenants;
 namespace Operator.Controller.Observers;
 
 /// <summary>Lists the tenants for the reconcile of a StoreCluster, and updates <see cref="TenantHosts"/>.</summary>
-sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, TenantHosts hosts)
+sealed class TenantsObserver(KubeApi api, Caches caches, MemberPool members, TenantHosts hosts)
 {
     /// <summary>The maximum number of StoreTenants that one scan reads from the API server.</summary>
     const int MaxLookups = 20;

@@ -121,7 +121,7 @@ sealed partial class OperatorService(
         LeadershipGuard guard
     )
     {
-        using var members = new MemberClient(time, MemberConnection.Open);
+        using var members = new MemberPool(time, MemberConnection.Open);
         var tokens = new LoginTokens(time);
         var hosts = new TenantHosts(members, tokens, cluster =>
         {

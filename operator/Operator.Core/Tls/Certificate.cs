@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Models;
 using Operator.Core.Model;
+using Store.Tls;
 
 namespace Operator.Core.Tls;
 
@@ -73,18 +74,12 @@ public sealed record Certificate(
         var key = keyEntry is null ? null : OwnedSecret.Text(secret, keyEntry);
         try
         {
-            using var certificate = key is null
-                ? X509Certificate2.CreateFromPem(pem)
-                : X509Certificate2.CreateFromPem(pem, key);
-            // Members parse the entire PEM text, so a malformed certificate later in the chain makes it unusable for
-            // them.
-            X509Certificate2Collection all = [];
-            all.ImportFromPem(pem);
-            foreach (var one in all)
-                one.Dispose();
+            using var certificate = PemFile
+                .FromText(certificateEntry, pem)
+                .Leaf(key is null ? null : PemFile.FromText(keyEntry!, key));
             return Read(certificate, pem, key);
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        catch (Exception failure) when (failure is PemException or CryptographicException or ArgumentException)
         {
             return null;
         }

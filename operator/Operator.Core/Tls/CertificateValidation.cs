@@ -91,8 +91,8 @@ static class CertificateValidation
             trusted = [];
         try
         {
-            presented.ImportFromPem(pem);
-            trusted.ImportFromPem(caBundle);
+            presented = PemFile.FromText(CertificateSecret.CertificateEntry, pem).Certificates();
+            trusted = PemFile.FromText(CertificateSecret.CAEntry, caBundle).Certificates();
             var dates = presented
                 .Concat(trusted)
                 .SelectMany(certificate =>
@@ -105,7 +105,7 @@ static class CertificateValidation
                 dates.Where(date => date > now).DefaultIfEmpty(DateTime.MaxValue).Min()
             );
         }
-        catch (CryptographicException failure)
+        catch (Exception failure) when (failure is PemException or CryptographicException)
         {
             return new CachedResult(
                 $"cannot be parsed completely: {failure.Message}",

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Net.Certificates;
-using Store.Protocol;
 using Store.Protocol.Tenants;
 using Store.State.Membership;
+using Store.Tls;
 
 namespace Store.Api.Tenants;
 
@@ -70,7 +70,7 @@ static class EndpointValidation
                 ? $"the certificate is not valid for {TenantErrors.Quote(name)}; add it as a subject alternative name"
                 : null;
         }
-        catch (Exception invalid) when (invalid is ConfigurationException or CryptographicException)
+        catch (Exception invalid) when (invalid is PemException or CryptographicException)
         {
             return invalid.Message;
         }

@@ -39,7 +39,7 @@ public sealed record UrlOptions(string? AuthorizationFile, string? CAFile, bool 
             AuthorizationFile is { } file
             && !request.Headers.TryAddWithoutValidation(
                 "Authorization",
-                CertificateFiles.Read(file, File.ReadAllText).Trim().ReplaceLineEndings("")
+                CredentialFiles.ReadSecret(file).ReplaceLineEndings("")
             )
         )
             throw new BackupException(BackupFailure.Misconfigured, $"{file} does not contain a valid header value");

@@ -71,13 +71,15 @@ static class ControlEndpoint
     static SslServerAuthenticationOptions CreateTlsOptions(string ca, string cert, string key) =>
         new()
         {
-            ServerCertificate = CertificateFiles.ReadCertificate(cert, key),
+            ServerCertificateContext = CredentialFiles.ReadCertificate(cert, key),
             ClientCertificateRequired = true,
             AllowTlsResume = false,
+            // The policy keeps SslStream from downloading the issuers that a caller's certificate names.
+            CertificateChainPolicy = ChainValidator.Policy([]),
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 certificate is X509Certificate2 presented
                 && ChainValidator
-                    .Validate(presented, chain, CertificateFiles.ReadCACertificates(ca), ChainValidator.ClientAuth)
+                    .Validate(presented, chain, CredentialFiles.ReadCAs(ca), ChainValidator.ClientAuth)
                     .IsTrusted,
         };
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Google.Protobuf;
-using Store.Net.Certificates;
 using Store.Protocol;
 using Store.Protocol.Tenants;
+using Store.Tls;
 
 namespace Store.Cli.Tenants;
 
@@ -70,10 +70,19 @@ static class EndpointOptions
     static bool IsSpecified(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 
     /// <summary>Rejects an empty file, because an empty client CA would turn certificate authentication off.</summary>
-    static ByteString Read(ParseResult parsed, Option<string> option) =>
-        PemFile.Read(option.Name, parsed.GetRequiredValue(option)) is { Contents.Length: > 0 } file
-            ? ByteString.CopyFrom(file.Contents)
-            : throw new ConfigurationException($"{option.Name} must name a PEM file that is not empty");
+    static ByteString Read(ParseResult parsed, Option<string> option)
+    {
+        try
+        {
+            return PemFile.Read(option.Name, parsed.GetRequiredValue(option)) is { Contents.Length: > 0 } file
+                ? ByteString.CopyFrom(file.Contents)
+                : throw new ConfigurationException($"{option.Name} must name a PEM file that is not empty");
+        }
+        catch (PemException exception)
+        {
+            throw new ConfigurationException(exception.Message);
+        }
+    }
 
     static Option<string> File(string name, string description) =>
         new(name) { HelpName = "FILE", Description = description };

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using Store.Protocol;
+using Store.Tls;
 
 namespace Store.Net.Certificates;
 
@@ -73,7 +74,7 @@ public sealed class CertificateStore
                     Refresh();
                     lastError = null;
                 }
-                catch (ConfigurationException exception)
+                catch (PemException exception)
                 {
                     if (lastError != exception.Message)
                         TlsLog.CertificateReloadFailed(logger, exception.Message);
@@ -97,8 +98,10 @@ public sealed class CertificateStore
             {
                 return new CertificateStore(options, TlsFiles.Read(options), time, logger);
             }
-            catch (ConfigurationException) when (rereads < StartupRereads)
+            catch (PemException exception)
             {
+                if (rereads == StartupRereads)
+                    throw new ConfigurationException(exception.Message);
                 pause();
             }
         }
@@ -111,7 +114,7 @@ public sealed class CertificateStore
             return;
         var next = read.Parse();
         if (GetValidityError(next) is { } expiry && GetValidityError(material) is null)
-            throw new ConfigurationException(expiry);
+            throw new PemException(expiry);
         files = read;
         material = next;
         TlsLog.CertificatesReloaded(

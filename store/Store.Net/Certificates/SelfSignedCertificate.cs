@@ -52,10 +52,10 @@ public static class SelfSignedCertificate
     {
         try
         {
-            using var certificate = X509Certificate2.CreateFromPemFile(cert, key);
+            using var certificate = PemFile.Read(cert).Leaf(PemFile.Read(key));
             return certificate.NotAfter.ToUniversalTime() > time.GetUtcNow().UtcDateTime;
         }
-        catch (Exception exception) when (exception is IOException or CryptographicException or ArgumentException)
+        catch (PemException)
         {
             return false;
         }

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Store.Tls;
 
 namespace Store.Net.Certificates;
 
@@ -55,7 +56,7 @@ public sealed record TlsMaterial(
 )
 {
     /// <summary>Parses a certificate chain, its private key and the trusted CAs, which may be empty.</summary>
-    /// <exception cref="Protocol.ConfigurationException">One of them is invalid.</exception>
+    /// <exception cref="PemException">One of them is invalid.</exception>
     public static TlsMaterial FromPem(ReadOnlySpan<byte> certificate, ReadOnlySpan<byte> key, ReadOnlySpan<byte> cas) =>
         new TlsFiles(
             new("the server certificate", certificate.ToArray()),

@@ -29,12 +29,13 @@ public static class CertificateProbe
         var options = new ServerTrust(member.CAFile, caAdvice: "").SslOptions(member.InsecureSkipVerify || !isHttps);
         options.TargetHost = member.Endpoint.IdnHost;
         // The first call precedes the handshake. If it returns nothing, a request from the server causes a second one.
+        // Only this callback reveals the request. It cannot return intermediates, but a rejection has the same result.
         options.LocalCertificateSelectionCallback = (_, _, _, server, _) =>
         {
             isRequested |= server is not null;
             // etcd would log each handshake without a certificate as a rejected connection.
             return isRequested && isHttps && member is { CertFile: { } certificate, KeyFile: { } key }
-                ? CertificateFiles.ReadCertificate(certificate, key)
+                ? CredentialFiles.ReadCertificate(certificate, key).TargetCertificate
                 : null;
         };
         var isComplete = await TryHandshakeAsync(member.Endpoint, options, canceled);

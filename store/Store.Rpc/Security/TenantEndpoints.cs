@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Store.Net.Certificates;
-using Store.Protocol;
 using Store.Protocol.Tenants;
 using Store.State.Keyspaces;
 using Store.Telemetry.Throttling;
+using Store.Tls;
 
 namespace Store.Rpc.Security;
 
@@ -45,7 +45,7 @@ public sealed partial class TenantEndpoints(Func<string, Tenant?> findTenant, IL
         {
             return TlsMaterial.FromPem(endpoint.CertificatePem.Span, endpoint.KeyPem.Span, endpoint.ClientCaPem.Span);
         }
-        catch (ConfigurationException exception)
+        catch (PemException exception)
         {
             if (warnings.TryAcquire())
                 LogInvalidEndpoint(logger, tenant, exception.Message);

@@ -94,7 +94,7 @@ public sealed class ExecutorTests
     {
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, new WriteLog())), new Uri("http://server/"), null);
         using var queues = new WorkQueues(time);
-        using var members = new MemberClient(time, MemberConnection.Open);
+        using var members = new MemberPool(time, MemberConnection.Open);
         using var guard = LeadershipGuard.Open(time, TestContext.Current.CancellationToken);
         var tokens = new LoginTokens(time);
         var executor = new Executor(

@@ -54,7 +54,7 @@ sealed class SimulatedOperator : IDisposable
     /// <summary>The work queues, which stay empty because the simulation runs no real watches.</summary>
     readonly WorkQueues queues;
     readonly Caches caches;
-    readonly MemberClient members;
+    readonly MemberPool members;
     readonly LeadershipGuard guard;
     readonly EventRecorder events;
     readonly NamespaceLeaderFilter<StoreCluster> controller;
@@ -111,7 +111,7 @@ sealed class SimulatedOperator : IDisposable
         Metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
         HttpMessageHandler Dial(MemberEndpoint endpoint, Action<string>? onCertificate) =>
             new SimulatedMembers(store, tls, writes, endpoint, onCertificate);
-        members = new MemberClient(time, Dial, deadlines: false);
+        members = new MemberPool(time, Dial, deadlines: false);
         guard = LeadershipGuard.Open(time, CancellationToken.None);
         events = new EventRecorder(api, "simulated", time, log);
         failureWriter = new FailureStatusWriter(api, guard, time);

@@ -53,7 +53,7 @@ public sealed class ServerConnectionTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $"{At("empty.crt")}: the file contains no PEM certificate",
+            $"{At("empty.crt")}: no PEM-encoded certificate found",
             await FailWithCAAsync("empty.crt"),
             StringComparison.Ordinal
         );

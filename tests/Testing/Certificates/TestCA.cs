@@ -5,18 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Testing;
 
 /// <summary>A certificate authority for tests that signs certificates and revocation lists.</summary>
-public sealed class TestCA(string name) : IDisposable
+/// <param name="issuer">The CA that signs this one, or <c>null</c> for a root CA.</param>
+public sealed class TestCA(string name, TestCA? issuer = null) : IDisposable
 {
     readonly ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     readonly CertificateRevocationListBuilder revocations = new();
     X509Certificate2? caCertificate;
     int crlNumber;
 
-    public X509Certificate2 Certificate => caCertificate ??= CreateSelfSigned();
+    public X509Certificate2 Certificate => caCertificate ??= CreateCertificate();
 
     public string Pem => Certificate.ExportCertificatePem() + "\n";
 
-    X509Certificate2 CreateSelfSigned()
+    X509Certificate2 CreateCertificate()
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
@@ -31,7 +32,10 @@ public sealed class TestCA(string name) : IDisposable
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true)
         );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(30));
+        if (issuer?.Certificate is not { } parent)
+            return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(30));
+        using var signed = request.Create(parent, parent.NotBefore, parent.NotAfter, RandomNumberGenerator.GetBytes(8));
+        return signed.CopyWithPrivateKey(key);
     }
 
     /// <summary>

@@ -1,34 +1,34 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Grpc.Net.Client;
 using Operator.Api;
 using Operator.Api.Schema;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Auth;
 using Operator.Core.Model;
 using Operator.Core.Tls;
+using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Controller.Members;
 
 /// <summary>
-/// Calls members through the etcd API. The client keeps one connection per address, and closes connections that have
-/// been idle for a while.
+/// Finds the endpoints of members and queries their status. It keeps one <see cref="MemberClient"/> per endpoint, and
+/// closes those that have been idle for a while.
 /// </summary>
 /// <param name="dial">Creates the connection to a member.</param>
 /// <param name="deadlines">
 /// Whether calls have gRPC deadlines. Pass <c>false</c> when time is simulated, because gRPC uses the system clock.
 /// </param>
-sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines = true) : IDisposable
+sealed class MemberPool(TimeProvider time, MemberDialer dial, bool deadlines = true) : IDisposable
 {
     static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>The maximum size of a member list, in which each member has a name and a few URLs.</summary>
     const int MaxListBytes = 32 << 10;
 
-    sealed record Connection(GrpcChannel Channel)
+    sealed record Connection(MemberClient Client)
     {
         public long UsedAt;
     }
@@ -86,7 +86,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         var more =
             view.Spec.Issuer(TlsSide.Client).Provided is { } refs
             && view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name) is { } members
-                ? OwnedSecret.Text(members, CertificateSecret.CAEntry)
+                ? Certificate.Read(members, CertificateSecret.CAEntry, keyEntry: null)?.Pem
                 : CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)))?.Bundle;
         var caBundle = $"{OwnedSecret.Text(secret!, CertificateSecret.CAEntry)}\n{more}";
         var fingerprint = MemberTrust.Fingerprint(certificate.Pem, key, caBundle);
@@ -100,7 +100,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     }
 
     public MemberSession Session(MemberEndpoint address, string? token, CancellationToken cancellation) =>
-        new(() => Channel(address), token, deadlines, cancellation);
+        new(() => Channel(address, token), deadlines, cancellation);
 
     public UserClient Users(MemberEndpoint address, string? token, CancellationToken cancellation) =>
         new(Session(address, token, cancellation));
@@ -148,46 +148,35 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         foreach (var endpoint in connections.Keys.Where(endpoint => trust.Equals(endpoint.Tls)))
         {
             if (connections.TryRemove(endpoint, out var unused))
-                unused.Channel.Dispose();
+                unused.Client.Dispose();
         }
     }
 
     public void Dispose()
     {
         foreach (var connection in connections.Values)
-            connection.Channel.Dispose();
+            connection.Client.Dispose();
     }
 
-    CallInvoker Channel(MemberEndpoint address)
+    CallInvoker Channel(MemberEndpoint address, string? token)
     {
         var connection = connections.GetOrAdd(address, Open);
         connection.UsedAt = time.GetTimestamp();
         foreach (var (other, idle) in connections)
         {
             if (time.GetElapsedTime(idle.UsedAt) > IdleTimeout && connections.TryRemove(other, out var unused))
-                unused.Channel.Dispose();
+                unused.Client.Dispose();
         }
 
-        return connection.Channel.Intercept(headers =>
-            address.SetupPassword is { } password ? [.. headers, new(AuthSetup.PasswordHeader, password)] : headers
-        );
+        return connection
+            .Client.WithToken(token)
+            .Intercept(headers =>
+                address.SetupPassword is { } password ? [.. headers, new(AuthSetup.PasswordHeader, password)] : headers
+            );
     }
 
     Connection Open(MemberEndpoint endpoint) =>
-        new(
-            GrpcChannel.ForAddress(
-                endpoint.Url,
-                new GrpcChannelOptions
-                {
-                    HttpHandler = dial(endpoint, shown: null),
-                    DisposeHttpClient = true,
-                    MaxReceiveMessageSize = endpoint.MaxResponseBytes,
-                    // Reconnect to a restarted pod promptly. The default gRPC backoff grows to two minutes.
-                    InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
-                    MaxReconnectBackoff = TimeSpan.FromSeconds(1),
-                }
-            )
-        )
+        new(new MemberClient(MemberConnection.OptionsFor(endpoint, shown: null), _ => dial(endpoint, shown: null)))
         {
             UsedAt = time.GetTimestamp(),
         };

@@ -2,33 +2,25 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Store.Protocol;
 
-namespace Store.Net.Certificates;
+namespace Store.Tls;
 
 /// <summary>
-/// Represents the contents of a certificate, key or revocation list file. Every failure is reported as a
-/// <see cref="ConfigurationException"/> that includes the flag and the path.
+/// The contents of a certificate, key or revocation list file, or of such an entry in a Secret. The store, the agent,
+/// the operator and the plugin load all TLS certificates with this type. Every failure is a <see cref="PemException"/>.
 /// </summary>
-/// <param name="Source">The flag and the path, for use in error messages.</param>
+/// <param name="Source">Where the contents came from, such as a flag and a path, for use in error messages.</param>
 public sealed record PemFile(string Source, byte[] Contents)
 {
     /// <summary>The OID of Ed25519. .NET cannot load certificates with Ed25519 keys.</summary>
     const string Ed25519 = "1.3.101.112";
 
-    /// <summary>Reads the file at <paramref name="path"/>. Returns <c>null</c> if the path is empty.</summary>
-    public static PemFile? Read(string flag, string path)
-    {
-        try
-        {
-            return path.Length == 0 ? null : new($"{flag} {path}", File.ReadAllBytes(path));
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            var isMissing = exception is FileNotFoundException or DirectoryNotFoundException;
-            throw new ConfigurationException($"{flag} {path}: {(isMissing ? "no such file" : exception.Message)}");
-        }
-    }
+    /// <summary>Reads the file that a flag specifies. Returns <c>null</c> if the path is empty.</summary>
+    public static PemFile? Read(string flag, string path) => path.Length == 0 ? null : ReadAs($"{flag} {path}", path);
+
+    public static PemFile Read(string path) => ReadAs(source: path, path);
+
+    public static PemFile FromText(string source, string text) => new(source, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Splits a file into its PEM blocks.</summary>
     /// <exception cref="FormatException">
@@ -61,36 +53,70 @@ public sealed record PemFile(string Source, byte[] Contents)
         }
         catch (Exception exception) when (exception is FormatException or CryptographicException)
         {
-            throw new ConfigurationException($"{Source}: {exception.Message}");
+            throw new PemException($"{Source}: {exception.Message}");
         }
     }
 
     public X509Certificate2Collection Certificates() => Parse(ParseCertificates);
 
     /// <summary>
-    /// Combines the first certificate in the file with its private key. The remaining certificates are treated as
-    /// intermediates.
+    /// Returns what a client or server presents in a handshake: the first certificate in the file with its private key,
+    /// and the intermediates that follow it. Neither missing issuers nor OCSP responses are downloaded.
     /// </summary>
     public SslStreamCertificateContext WithKey(PemFile keyFile)
     {
         var chain = Certificates();
-        if (chain[0].GetKeyAlgorithm() == Ed25519)
-            throw new ConfigurationException(
+        var leaf = AddKey(chain[0], keyFile);
+        return Parse(_ => SslStreamCertificateContext.Create(leaf, [.. chain.Skip(1)], offline: true));
+    }
+
+    /// <summary>Returns the first certificate, for inspecting it or signing with it. The caller disposes it.</summary>
+    /// <param name="keyFile">The certificate's private key, or <c>null</c> if it is not needed.</param>
+    public X509Certificate2 Leaf(PemFile? keyFile = null)
+    {
+        var chain = Certificates();
+        try
+        {
+            return keyFile is null ? new X509Certificate2(chain[0]) : AddKey(chain[0], keyFile);
+        }
+        finally
+        {
+            foreach (var certificate in chain)
+                certificate.Dispose();
+        }
+    }
+
+    X509Certificate2 AddKey(X509Certificate2 certificate, PemFile keyFile)
+    {
+        if (certificate.GetKeyAlgorithm() == Ed25519)
+            throw new PemException(
                 $"{Source}: Ed25519 keys are not supported; use a certificate with an ECDSA or RSA key"
             );
         var key = keyFile.Parse(ParseKey);
         try
         {
-            var certificate = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), key);
-            return SslStreamCertificateContext.Create(certificate, [.. chain.Skip(1)], offline: true);
+            return X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), key);
         }
         catch (Exception exception)
             when (exception is CryptographicException or ArgumentException or NotSupportedException)
         {
-            throw new ConfigurationException(
+            throw new PemException(
                 $"{keyFile.Source}: the private key does not match the certificate in {Source}; specify a matching"
                     + $" certificate and key"
             );
+        }
+    }
+
+    static PemFile ReadAs(string source, string path)
+    {
+        try
+        {
+            return new(source, File.ReadAllBytes(path));
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            var isMissing = exception is FileNotFoundException or DirectoryNotFoundException;
+            throw new PemException($"{source}: {(isMissing ? "no such file" : exception.Message)}");
         }
     }
 

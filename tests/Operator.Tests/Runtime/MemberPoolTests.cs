@@ -6,12 +6,12 @@ using Xunit;
 
 namespace Operator.Tests;
 
-public sealed class MemberClientTests
+public sealed class MemberPoolTests
 {
     [Fact]
     public void TLS_credentials_are_cached_until_the_cluster_is_forgotten()
     {
-        using var members = new MemberClient(new FakeTimeProvider(), MemberConnection.Open);
+        using var members = new MemberPool(new FakeTimeProvider(), MemberConnection.Open);
         var view = new TlsWorld(1).View();
         view.Pods[0].Status.PodIP = "10.0.0.1";
         MemberTrust Trust() => members.EndpointOf(view, new MemberName("orders", 1))!.Tls!;
