@@ -25,7 +25,11 @@ static class TlsFlags
             "Client certificate for outgoing connections to client ports. Requires --client-key-file."
         ),
         Text("client-key-file", "", "Private key for --client-cert-file."),
-        Boolean("client-cert-auth", "false", "Require clients to authenticate with a certificate."),
+        Boolean(
+            "client-cert-auth",
+            "false",
+            "Require clients to authenticate with a certificate from --trusted-ca-file."
+        ),
         Text("client-crl-file", "", "Certificate revocation list for client certificates."),
         Text(
             ClientNames,
@@ -47,7 +51,11 @@ static class TlsFlags
         Text("peer-key-file", "", "Private key for --peer-cert-file."),
         Text("peer-client-cert-file", "", "Client certificate for outgoing peer connections."),
         Text("peer-client-key-file", "", "Private key for --peer-client-cert-file."),
-        Boolean("peer-client-cert-auth", "false", "Require peers to authenticate with a certificate."),
+        Boolean(
+            "peer-client-cert-auth",
+            "false",
+            "Require peers to authenticate with a certificate from --peer-trusted-ca-file."
+        ),
         Text(
             "peer-trusted-ca-file",
             "",
@@ -80,13 +88,25 @@ static class TlsFlags
             SkipClientSanVerification = flags["peer-skip-client-san-verification"].Boolean,
         };
 
-    /// <summary>Verifies that a certificate is configured if any listen URL uses TLS.</summary>
+    /// <summary>
+    /// Verifies the settings that a listen URL with TLS needs: a certificate and, if clients must present one, the CAs
+    /// that may sign it.
+    /// </summary>
     public static void Require(TlsOptions tls, IEnumerable<Uri> urls, string kind)
     {
-        if (!tls.IsConfigured && urls.FirstOrDefault(url => url.Scheme is "https" or "unixs") is { } url)
+        if (urls.FirstOrDefault(url => url.Scheme is "https" or "unixs") is not { } url)
+            return;
+        var prefix = tls.FlagPrefix;
+        if (!tls.IsConfigured)
             throw new ConfigurationException(
-                $"TLS key/cert (--{tls.FlagPrefix}cert-file, --{tls.FlagPrefix}key-file) must be provided for"
+                $"TLS key/cert (--{prefix}cert-file, --{prefix}key-file) must be provided for"
                     + $" {kind} url {url.OriginalString} with HTTPS scheme"
+            );
+        if (tls is { ClientCertAuth: true, TrustedCAFile: "" })
+            throw new ConfigurationException(
+                $"--{prefix}client-cert-auth requires --{prefix}trusted-ca-file (in a configuration file,"
+                    + $" trusted-ca-file under {(prefix.Length == 0 ? "client-" : prefix)}transport-security);"
+                    + $" without it, {url.OriginalString} would accept a certificate from any public CA"
             );
     }
 
