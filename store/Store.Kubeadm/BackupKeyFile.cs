@@ -13,7 +13,7 @@ static class BackupKeyFile
     /// Returns the problem if the location has backups that the key cannot read, or <c>null</c>. The user would keep
     /// a copy of that key, and could not restore them.
     /// </summary>
-    /// <exception cref="Store.Agent.BackupException">The location or the key cannot be read.</exception>
+    /// <exception cref="Backup.BackupException">The location or the key cannot be read.</exception>
     public static async Task<string?> CheckAsync(AgentSettings agent, CancellationToken cancellation)
     {
         using var location = agent.Location.Open();

@@ -5,7 +5,7 @@ using Operator.Core.Model;
 namespace Operator.Core.Backup;
 
 /// <summary>
-/// One backup agent's report on the backups in the backup target. See /status in store/Store.Agent/README.md.
+/// One backup agent's report on the backups in the backup target. See /status in store/Store.Backup/README.md.
 /// </summary>
 public sealed record AgentReport
 {

@@ -1,6 +1,5 @@
 using Store.Protocol.Backup;
 using Store.Rpc.Calls;
-using Store.Rpc.FlowControl;
 using Store.State.Auth;
 using static Store.Rpc.Calls.AccessRule;
 using static Store.Rpc.Calls.MethodTraits;

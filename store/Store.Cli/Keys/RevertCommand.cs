@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Store.Cli.Options;
 using Store.Cli.Suggestions;
-using Store.Client;
 using Store.Protocol;
 using Store.Protocol.History;
 using Store.State.History;

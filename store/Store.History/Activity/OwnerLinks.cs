@@ -5,7 +5,7 @@ using GroupType = Store.Protocol.History.ChangeGroup.Types.Type;
 
 namespace Store.History.Activity;
 
-/// <summary>Reads the deleted objects among the changes, and links each change to the deletion that caused it.</summary>
+/// <summary>Reads the deleted objects, and links each change to the deletion that caused it.</summary>
 /// <param name="changes">The changes, oldest first. <see cref="Apply"/> updates them.</param>
 /// <param name="times">The time of each change, in Unix milliseconds.</param>
 sealed class OwnerLinks(HistoryReader reader, List<FoundChange> changes, long[] times)

@@ -8,7 +8,6 @@ using Store.Node.Loop;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Replicated;
-using Store.Rpc.FlowControl;
 using Store.Rpc.Wire;
 using Store.State;
 using Store.State.History;

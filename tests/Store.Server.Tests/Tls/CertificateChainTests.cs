@@ -71,7 +71,12 @@ public sealed class CertificateChainTests : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=leaf", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(urls, urls));
-        using var leaf = request.Create(ca.Certificate, ca.Certificate.NotBefore, ca.Certificate.NotAfter, [1]);
+        using var leaf = request.Create(
+            ca.Certificate,
+            new(ca.Certificate.NotBefore),
+            new(ca.Certificate.NotAfter),
+            [1]
+        );
 
         var loaded = PemFile
             .FromText("the certificate", leaf.ExportCertificatePem())

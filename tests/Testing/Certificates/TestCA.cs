@@ -34,7 +34,8 @@ public sealed class TestCA(string name, TestCA? issuer = null) : IDisposable
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         if (issuer?.Certificate is not { } parent)
             return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(30));
-        using var signed = request.Create(parent, parent.NotBefore, parent.NotAfter, RandomNumberGenerator.GetBytes(8));
+        var (from, until) = (new DateTimeOffset(parent.NotBefore), new DateTimeOffset(parent.NotAfter));
+        using var signed = request.Create(parent, from, until, RandomNumberGenerator.GetBytes(8));
         return signed.CopyWithPrivateKey(key);
     }
 
