@@ -55,6 +55,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 Name = "upgrade",
                 Program = Binaries.PreviousStore,
                 Procedure = UpgradeProcedure.Steps,
+                // Version 0.1.0 can stream a revision before its other responses show it.
+                StreamsRanges = false,
             });
 
     Task RunAsync(int members, Authentication authentication, TimeSpan duration) =>

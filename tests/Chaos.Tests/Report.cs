@@ -21,10 +21,10 @@ sealed record Report(RunOptions Options, History History, Verdict Verdict)
             var served = History.Calls.Where(call => call.Response is not null).ToList();
             yield return ("failed swaps", served.Count(call => call.IsFailedSwap));
             yield return ("read-only transactions", served.Count(call => call.IsReadOnlyTransaction));
-            if (!Options.IsStore)
-                yield break;
-            yield return ("streamed ranges", served.Count(call => call.IsStreamed));
-            yield return ("lease queries", served.Count(call => call.Request is LeaseTimeToLiveRequest));
+            if (Options.StreamsRanges)
+                yield return ("streamed ranges", served.Count(call => call.IsStreamed));
+            if (Options.IsStore)
+                yield return ("lease queries", served.Count(call => call.Request is LeaseTimeToLiveRequest));
         }
     }
 

@@ -27,6 +27,9 @@ sealed record RunOptions(Product Product, int Members, int Seed, TimeSpan Durati
     /// <summary>Whether the cluster must heal, and its backups must be restorable, after the faults.</summary>
     public bool ChecksRecovery { get; init; } = true;
 
+    /// <summary>Whether clients also read with RangeStream, which etcd 3.5 lacks.</summary>
+    public bool StreamsRanges { get; init; } = Product == Product.Store;
+
     public bool IsStore => Product == Product.Store;
 
     /// <summary>

@@ -74,7 +74,7 @@ static class KeyRequests
             var member = writer.Cluster.Connect(other, writer.User);
             await Task.WhenAll(
                 member.CallAsync(read, timeout),
-                member.CallAsync(read, timeout, isStreamed: writer.Cluster.Options.IsStore),
+                member.CallAsync(read, timeout, isStreamed: writer.Cluster.Options.StreamsRanges),
                 member.CallAsync(InTransaction(read, writer.Random), timeout),
                 member.CallAsync(
                     ApiServerRequests.Update(read.Key, Client.NewPut(read.Key).Value, put.Revision),
@@ -92,7 +92,7 @@ static class KeyRequests
         client.Random.Next(4) switch
         {
             0 when read.Revision == 0 => client.CallAsync(InTransaction(read, client.Random)),
-            1 when client.Cluster.Options.IsStore => client.CallAsync(read, isStreamed: true),
+            1 when client.Cluster.Options.StreamsRanges => client.CallAsync(read, isStreamed: true),
             _ => client.CallAsync(read),
         };
 
