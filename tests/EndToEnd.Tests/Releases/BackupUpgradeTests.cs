@@ -91,7 +91,7 @@ public sealed class BackupUpgradeTests
         await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), Token);
         string[] encryption = isEncrypted ? [$"--encryption-key-file={key}"] : [];
         List<ByteString> values = [];
-        await using (var agent = CreateAgent(member, encryption))
+        await using (var agent = CreateAgent(member, isEncrypted ? encryption : ["--unencrypted"]))
         {
             var revision = await PutValuesAsync(count: 18);
             await InstallAsync(agent, Binaries.Store);
