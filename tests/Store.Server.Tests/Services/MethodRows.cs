@@ -18,6 +18,7 @@ static class MethodRows
                 typeof(EtcdMethods),
                 typeof(TenantMethods),
                 typeof(HistoryMethods),
+                typeof(Store.Api.Backups.BackupMethods),
                 typeof(Store.Replication.Service.ReplicationMethods),
                 typeof(Store.Api.Upgrades.UpgradeMethods),
             }
