@@ -9,7 +9,7 @@ namespace Store.Api.Backups;
 /// <summary>Defines the method table entries for the backup service.</summary>
 public static class BackupMethods
 {
-    public static RpcMethod[] Methods(BackupService backups, AgentPool agents)
+    public static RpcMethod[] Create(BackupService backups, AgentPool agents)
     {
         const MethodTraits Traits = Unmetered | OnLearners;
         var backupAccess = Require(RequiredAccess.Backup);

@@ -193,7 +193,7 @@ static class ClientApi
             .. TenantMethods.Methods(tenants),
             .. TenantMethods.Methods(snapshots, new(node, tenants, new(node, api), pacer, api)),
             .. HistoryMethods.Create(api, identity, node, flow, access, agents, tenants),
-            .. BackupMethods.Methods(new(node, identity, flow, TimeProvider.System), agents),
+            .. BackupMethods.Create(new(node, identity, flow, TimeProvider.System), agents),
         ];
     }
 

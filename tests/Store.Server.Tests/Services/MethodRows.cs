@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Store.Api.Backups;
 using Store.Api.Methods;
 using Store.History;
 using Store.Rpc.Calls;
@@ -18,7 +19,6 @@ static class MethodRows
                 typeof(EtcdMethods),
                 typeof(TenantMethods),
                 typeof(HistoryMethods),
-                typeof(Store.Api.Backups.BackupMethods),
                 typeof(Store.Replication.Service.ReplicationMethods),
                 typeof(Store.Api.Upgrades.UpgradeMethods),
             }
@@ -28,8 +28,11 @@ static class MethodRows
                 .Select(each => RuntimeHelpers.GetUninitializedObject(each.ParameterType))
             from row in (RpcMethod[])rows.Invoke(null, [.. services])!
             select row,
+            .. BackupMethods.Create(Uninitialized<BackupService>(), Uninitialized<AgentPool>()),
         ]);
 
     public static IEnumerable<string> GatewayPaths =>
         Table.Methods.SelectMany(row => row.Routes).Select(route => "/v3/" + route);
+
+    static T Uninitialized<T>() => (T)RuntimeHelpers.GetUninitializedObject(typeof(T));
 }
