@@ -60,6 +60,9 @@ public sealed class BackupException(BackupFailure failure, string message, Excep
     /// </summary>
     public bool IsTemporarilyUnreadable { get; init; }
 
+    /// <summary>Whether a write-once policy forbids deleting or replacing the object for now.</summary>
+    public bool IsLocked { get; init; }
+
     /// <summary>Classifies any exception. An unexpected one becomes a <see cref="BackupFailure.Fault"/>.</summary>
     internal static BackupException From(Exception e) =>
         e switch

@@ -71,6 +71,15 @@ sealed class EncryptionGuard(IBackupTarget target, bool hasKey, bool allowsUnenc
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
         target.ListAsync(prefix, cancellationToken);
 
+    public Task<IReadOnlyList<StoredObject>> ListAsync(
+        string prefix,
+        string after,
+        CancellationToken cancellationToken
+    ) => target.ListAsync(prefix, after, cancellationToken);
+
+    public Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
+        target.ListDirectoriesAsync(prefix, cancellationToken);
+
     public void Dispose() => target.Dispose();
 
     Task AdmitAsync(string name, CancellationToken cancellationToken) =>

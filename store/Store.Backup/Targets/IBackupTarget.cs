@@ -18,7 +18,10 @@ public interface IBackupTarget : IDisposable
     /// <summary>Writes an object. The object is durable when the task completes.</summary>
     Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>Writes an object unless it already exists. Returns <c>false</c> without writing if it exists.</summary>
+    /// <summary>
+    /// Writes an object unless it already exists. Returns <c>false</c> without writing if it exists. A server that has
+    /// no conditional writes replaces the object instead, and returns <c>true</c>.
+    /// </summary>
     Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
     /// <summary>
@@ -46,6 +49,32 @@ public interface IBackupTarget : IDisposable
 
     /// <summary>Lists the objects with a name prefix, in no particular order.</summary>
     Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="ListAsync(string, CancellationToken)"/>, but only for names that sort after another. The time
+    /// does not depend on the objects and delete markers before that name.
+    /// </summary>
+    async Task<IReadOnlyList<StoredObject>> ListAsync(
+        string prefix,
+        string after,
+        CancellationToken cancellationToken
+    ) =>
+        [
+            .. (await ListAsync(prefix, cancellationToken)).Where(stored =>
+                string.CompareOrdinal(stored.Name, after) > 0
+            ),
+        ];
+
+    /// <summary>Returns the names, without slashes, of the directories directly below a prefix.</summary>
+    /// <param name="prefix">An empty string, or a name that ends with a slash.</param>
+    async Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
+        [
+            .. (await ListAsync(prefix, cancellationToken))
+                .Select(stored => stored.Name[prefix.Length..].Split('/', 2))
+                .Where(path => path.Length == 2)
+                .Select(path => path[0])
+                .Distinct(),
+        ];
 
     /// <summary>Deletes an object. Does nothing if the object does not exist.</summary>
     Task DeleteAsync(string name, CancellationToken cancellationToken);
