@@ -10,10 +10,13 @@ public static class FeatureLevels
     /// <summary>The level of version 0.1.0. Backups and snapshots of every level since then stay readable.</summary>
     public const uint First = 1;
 
+    /// <summary>The level of the streamed backup format, which is its only content.</summary>
+    public const uint StreamedBackups = 2;
+
     /// <summary>The lowest level at which this executable runs a cluster.</summary>
     public const uint Oldest = 1;
 
-    public const uint Newest = 1;
+    public const uint Newest = 2;
 
     /// <summary>Returns why this executable cannot run a cluster at a level, or <c>null</c> if it can.</summary>
     public static string? CheckCluster(uint level) =>
