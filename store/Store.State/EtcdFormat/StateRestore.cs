@@ -41,9 +41,12 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     public long? NowMs { get; init; }
 
     /// <summary>
-    /// Whether the rows were filtered by <see cref="BackendRange"/>. A partial state can be read but not compacted.
+    /// Whether the rows of other keys are empty or absent. A partial state can be read but not compacted.
     /// </summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The revision of a partial backend, whose last row may be older.</summary>
+    public long PartialRevision { get; init; }
 
     /// <summary>Whether the backend was salvaged, so that any of its revisions may lack changes.</summary>
     public bool IsSalvaged { get; init; }
@@ -144,7 +147,8 @@ public sealed class StateRestore
 
     void Add(RowId id, bool tombstone, ReadOnlySpan<byte> value, RestoreOptions options)
     {
-        RequireNoGap(id, isMissing: value.IsEmpty && !options.IsPartial, options);
+        if (!options.IsPartial)
+            RequireNoGap(id, isMissing: value.IsEmpty, options);
         latest = id.Main.Value;
         if (value.IsEmpty)
             return;
@@ -221,7 +225,7 @@ public sealed class StateRestore
 
     RestoredState Finish(RestoreOptions options, uint featureLevel, bool isOwnSnapshot)
     {
-        var snapshot = Math.Max(latest, compacted);
+        var snapshot = Math.Max(Math.Max(latest, compacted), options.IsPartial ? options.PartialRevision : 0);
         var floor = Math.Max(snapshot, options.AboveRevision);
         // etcd does not limit its revision, so its snapshots may leave no room for later writes.
         var highest = RevisionLimits.HighestAfter(isOwnSnapshot ? snapshot : Math.Min(snapshot, Revision.MaxValue / 2));
