@@ -30,7 +30,7 @@ public static class BackupSetsCommand
         var command = new Command("backup-sets", Description).WithOptions([
             Location,
             EncryptionKey,
-            .. ObjectStoreOptions.All,
+            .. ObjectStoreOptions.ForReading,
             Vocabulary.Output,
         ]);
         command.SetAction(RunAsync);

@@ -38,7 +38,7 @@ static class ExportCommand
     {
         var export = new Command("export", Description) { Output }
             .WithOptions([.. BackupSource.Selection, Tenant, RevisionOptions.Bump, RevisionOptions.Above])
-            .WithOptions(ObjectStoreOptions.All);
+            .WithOptions(ObjectStoreOptions.ForReading);
         export.SetAction(async parsed => Console.WriteLine(await RunAsync(parsed)));
         return export;
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Store.Backup.Targets;
 using Store.Protocol;
 using static Store.Cli.Options.CommandOptions;
@@ -41,51 +42,142 @@ public static class ObjectStoreOptions
 
     public static readonly IReadOnlyList<Option> All = [.. S3Options, .. AzureOptions];
 
+    /// <summary>Selects a past state of a versioned bucket. Only commands that never write may offer it.</summary>
+    public static readonly Option<string> AsOf = Value(
+        "--location-as-of",
+        "TIME",
+        "Read a versioned bucket as it was at this time, such as 2026-11-27T20:34:00Z. Use it if backups were deleted"
+            + " or overwritten."
+    );
+
+    /// <summary>The options of a command that only reads. Such a command also waits for a busy server.</summary>
+    public static readonly IReadOnlyList<Option> ForReading = [.. All, AsOf];
+
+    static readonly TimeSpan CommandPatience = TimeSpan.FromMinutes(5);
+
+    /// <summary>The same options for a second location, each starting with --second-.</summary>
+    public static class Second
+    {
+        const string Prefix = "--second-";
+
+        static readonly Dictionary<Option, Option> Counterparts = ObjectStoreOptions.All.ToDictionary(
+            option => option,
+            CounterpartOf
+        );
+
+        public static readonly IReadOnlyList<Option> All =
+        [
+            .. ObjectStoreOptions.All.Select(option => Counterparts[option]),
+        ];
+
+        /// <inheritdoc cref="ObjectStoreOptions.Read"/>
+        public static LocationOptions Read(ParseResult parsed, string source, string text) =>
+            ReadLocation(new(parsed, Prefix, option => Counterparts[option]), source, text);
+
+        static Option CounterpartOf(Option option)
+        {
+            var name = Prefix + option.Name[2..];
+            var description = $"Like {option.Name}, for the second location.";
+            return option is Option<bool> ? Switch(name, description) : Value(name, option.HelpName!, description);
+        }
+    }
+
     /// <summary>Parses a backup location and applies the options for its storage provider.</summary>
     /// <param name="source">The name of the option or argument, for use in error messages.</param>
     public static LocationOptions Read(ParseResult parsed, string source, string text)
     {
+        var location = ReadLocation(new(parsed, "--", option => option), source, text);
+        if (!parsed.CommandResult.Command.Options.Contains(AsOf))
+            return location;
+        if (parsed.GetValue(AsOf) is { } time)
+            location = location is LocationOptions.Server server
+                ? server with
+                {
+                    AsOf = ParsePastTime(time),
+                }
+                : throw new ConfigurationException(
+                    $"{AsOf.Name} requires a bucket with versioning, but {source} is the directory {text}"
+                );
+        return WithPatience(parsed, location);
+    }
+
+    /// <summary>Makes requests wait for a busy server, and say so. The agent has its own backoff instead.</summary>
+    public static LocationOptions WithPatience(ParseResult parsed, LocationOptions location) =>
+        location is LocationOptions.Server server
+            ? server with
+            {
+                Patience = CommandPatience,
+                OnWait = line => parsed.InvocationConfiguration.Error.WriteLine($"warning: {line}"),
+            }
+            : location;
+
+    static LocationOptions ReadLocation(Flags flags, string source, string text)
+    {
         var location = Parse(source, text);
         Reject(location is LocationOptions.S3 ? [] : S3Options, "s3://BUCKET/PREFIX");
         Reject(location is LocationOptions.Azure ? [] : AzureOptions, "azblob://CONTAINER/PREFIX");
+        if (location is LocationOptions.Server server)
+            location = server with { FlagPrefix = flags.Prefix };
         return location switch
         {
             LocationOptions.S3 bucket => bucket with
             {
-                Endpoint = parsed.GetUrl(S3Endpoint),
-                Region = parsed.GetValue(S3Region),
-                PathStyle = parsed.GetValue(S3PathStyle),
-                CredentialsDirectory = parsed.GetValue(S3Credentials),
-                CAFile = parsed.GetValue(S3CAFile),
-                Encryption = EncryptionOf(parsed),
+                Endpoint = flags.GetUrl(S3Endpoint),
+                Region = flags.GetValue(S3Region),
+                PathStyle = flags.GetValue(S3PathStyle),
+                CredentialsDirectory = flags.GetValue(S3Credentials),
+                CAFile = flags.GetValue(S3CAFile),
+                Encryption = EncryptionOf(flags),
             },
             LocationOptions.Azure container => container with
             {
-                Account = parsed.GetValue(AzureAccount),
-                Endpoint = parsed.GetUrl(AzureEndpoint),
-                CredentialsDirectory = parsed.GetValue(AzureCredentials),
+                Account = flags.GetValue(AzureAccount),
+                Endpoint = flags.GetUrl(AzureEndpoint),
+                CredentialsDirectory = flags.GetValue(AzureCredentials),
             },
             var other => other,
         };
 
         void Reject(Option[] options, string form)
         {
-            if (options.FirstOrDefault(parsed.IsSpecified) is { } unexpected)
+            if (options.Select(flags.Actual).FirstOrDefault(flags.Parsed.IsSpecified) is { } unexpected)
                 throw new ConfigurationException(
                     $"{unexpected.Name} requires a location of the form {form}, but {source} is {text}"
                 );
         }
     }
 
-    static LocationOptions.S3Encryption? EncryptionOf(ParseResult parsed)
+    static LocationOptions.S3Encryption? EncryptionOf(Flags flags)
     {
-        var method = parsed.GetValue(S3Encryption);
-        var key = parsed.GetValue(S3EncryptionKey);
+        var method = flags.GetValue(S3Encryption);
+        var key = flags.GetValue(S3EncryptionKey);
+        var methodFlag = flags.Actual(S3Encryption).Name;
         if (method is not (null or "AES256" or "aws:kms"))
-            throw new ConfigurationException($"--s3-encryption must be AES256 or aws:kms, not '{method}'");
+            throw new ConfigurationException($"{methodFlag} must be AES256 or aws:kms, not '{method}'");
         if (key is not null && method != "aws:kms")
-            throw new ConfigurationException("--s3-encryption-key-id requires --s3-encryption=aws:kms");
+            throw new ConfigurationException($"{flags.Actual(S3EncryptionKey).Name} requires {methodFlag}=aws:kms");
         return method is null ? null : new(method, key);
+    }
+
+    /// <summary>Requires a time zone and the past, because a time after an attack would show its damage.</summary>
+    static DateTimeOffset ParsePastTime(string text)
+    {
+        string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+        if (
+            !DateTimeOffset.TryParseExact(
+                text,
+                formats,
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.AssumeUniversal,
+                out var time
+            )
+        )
+            throw new ConfigurationException(
+                $"{AsOf.Name} must be a time with a time zone, such as 2026-11-27T20:34:00Z, not '{text}'"
+            );
+        if (time > DateTimeOffset.UtcNow.AddMinutes(1))
+            throw new ConfigurationException($"{AsOf.Name} is in the future; the current time is {DateTime.UtcNow:s}Z");
+        return time;
     }
 
     static LocationOptions Parse(string source, string text)
@@ -98,5 +190,14 @@ public static class ObjectStoreOptions
         {
             throw new ConfigurationException($"{source}: {e.Message}");
         }
+    }
+
+    /// <summary>Reads the options of one of a command's locations.</summary>
+    /// <param name="Actual">Maps an option of the first location to that of this location.</param>
+    sealed record Flags(ParseResult Parsed, string Prefix, Func<Option, Option> Actual)
+    {
+        public T? GetValue<T>(Option<T> option) => Parsed.GetValue((Option<T>)Actual(option));
+
+        public Uri? GetUrl(Option<string> option) => Parsed.GetUrl((Option<string>)Actual(option));
     }
 }

@@ -58,7 +58,7 @@ public static class SnapshotCommand
             .WithOptions([.. Member.All, SkipHashCheck])
             .WithOptions([RevisionOptions.Bump, RevisionOptions.Above, RevisionOptions.MarkCompacted])
             .WithOptions([RestoreScratch.Once, RestoreScratch.Parent, .. SnapshotFile.DownloadOptions])
-            .WithOptions([.. BackupSource.Options, .. ObjectStoreOptions.All])
+            .WithOptions([.. BackupSource.Options, .. ObjectStoreOptions.ForReading])
             // etcdutl uses this flag to size bbolt's memory map. It is accepted and ignored.
             .WithOptions([new Option<string>("--initial-memory-map-size") { Hidden = true }]);
         restore.SetAction(async parsed => Console.WriteLine(await RestoreAsync(parsed)));

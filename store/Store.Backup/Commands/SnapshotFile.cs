@@ -51,8 +51,8 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
                 ? uri
                 : null;
         var inapplicable =
-            url is null ? [.. DownloadOptions, RestoreScratch.Parent, .. ObjectStoreOptions.All]
-            : url.Scheme is "http" or "https" ? ObjectStoreOptions.All
+            url is null ? [.. DownloadOptions, RestoreScratch.Parent, .. ObjectStoreOptions.ForReading]
+            : url.Scheme is "http" or "https" ? ObjectStoreOptions.ForReading
             : DownloadOptions;
         if (inapplicable.FirstOrDefault(parsed.IsSpecified) is { } unexpected)
             throw new ConfigurationException($"{unexpected.Name} cannot be used with the file {from}");

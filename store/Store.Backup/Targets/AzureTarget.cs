@@ -64,6 +64,7 @@ public sealed class AzureTarget : ObjectStoreTarget
 
     private protected override async Task<byte[]?> DownloadAsync(
         string key,
+        string? version,
         (long From, int Bytes)? range,
         BodyReader read,
         CancellationToken timeout
@@ -72,7 +73,7 @@ public sealed class AzureTarget : ObjectStoreTarget
         var request = range is var (from, bytes) ? new BlobDownloadOptions { Range = new(from, bytes) } : null;
         try
         {
-            using var response = (await Blob(key).DownloadStreamingAsync(request, timeout)).Value;
+            using var response = (await Blob(key).WithVersion(version).DownloadStreamingAsync(request, timeout)).Value;
             return await read(response.Content, response.Details.ContentLength, timeout);
         }
         catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
@@ -81,25 +82,32 @@ public sealed class AzureTarget : ObjectStoreTarget
         }
     }
 
-    private protected override async Task<string?> ListPageAsync(
-        string prefix,
+    private protected override async Task<ListingPage<StoredObject>> ListPageAsync(
+        ListingQuery query,
         string? page,
-        ObjectListing listing,
         CancellationToken timeout
     )
     {
         var pages = clients
-            .Container.GetBlobsAsync(new GetBlobsOptions { Prefix = prefix }, timeout)
+            .Container.GetBlobsByHierarchyAsync(
+                new GetBlobsByHierarchyOptions { Prefix = query.Prefix, Delimiter = query.IsDelimited ? "/" : null },
+                timeout
+            )
             .AsPages(page, pageSize);
         var response = await pages.FirstOrDefaultAsync(timeout)
             ?? throw new IOException("the blob listing returned no page");
-        foreach (var blob in response.Values)
-            listing.Add(
-                blob.Name,
-                blob.Properties?.ContentLength ?? 0,
-                blob.Properties?.LastModified ?? DateTimeOffset.MinValue
-            );
-        return string.IsNullOrEmpty(response.ContinuationToken) ? null : response.ContinuationToken;
+        var blobs = response
+            .Values.Where(item => item.IsBlob)
+            .Select(item => new StoredObject(
+                item.Blob.Name,
+                item.Blob.Properties?.ContentLength ?? 0,
+                item.Blob.Properties?.LastModified ?? DateTimeOffset.MinValue
+            ));
+        return new(
+            [.. blobs],
+            [.. response.Values.Where(item => item.IsPrefix).Select(item => item.Prefix)],
+            string.IsNullOrEmpty(response.ContinuationToken) ? null : response.ContinuationToken
+        );
     }
 
     private protected override Task RemoveAsync(string key, CancellationToken timeout) =>
@@ -107,18 +115,18 @@ public sealed class AzureTarget : ObjectStoreTarget
 
     BlobClient Blob(string key) => clients.Container.GetBlobClient(key);
 
-    private protected override (BackupFailure, string)? FailureOf(Exception e) =>
+    private protected override RequestFailure? FailureOf(Exception e) =>
         e switch
         {
             // Only this object is unavailable. Reporting a failure of the whole target would make all other backups
             // unusable too.
             RequestFailedException response
                 when response.ErrorCode == BlobErrorCode.BlobArchived
-                    || response.ErrorCode == BlobErrorCode.BlobBeingRehydrated => (
+                    || response.ErrorCode == BlobErrorCode.BlobBeingRehydrated => new(
                 BackupFailure.Damaged,
                 RequestRetrier.Archived
             ),
-            RequestFailedException { Status: not 0 } response => (
+            RequestFailedException { Status: not 0 } response => new(
                 KindOf(response),
                 RequestRetrier.DescribeStatus(response.Status, response.ErrorCode)
                     + (
@@ -126,7 +134,10 @@ public sealed class AzureTarget : ObjectStoreTarget
                             ? Connector.SchemeHint("https")
                             : ""
                     )
-            ),
+            )
+            {
+                IsBusy = RequestFailure.IsBusyStatus(response.Status),
+            },
             _ => null,
         };
 

@@ -46,6 +46,7 @@ sealed class BoundedResponseHandler(HttpMessageHandler innerHandler, bool allowA
         && (
             uri.Query.Contains("list-type=", StringComparison.Ordinal)
             || uri.Query.Contains("comp=list", StringComparison.Ordinal)
+            || uri.Query.Split('?', '&', '=').Any(word => word is "versions" or "versioning")
         );
 
     static bool IsAwsEndpoint(Uri? location) =>

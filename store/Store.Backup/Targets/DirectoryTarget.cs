@@ -77,20 +77,64 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
             }
         });
 
+    public Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
+        Run<byte[]?>(() =>
+        {
+            try
+            {
+                var file = new FileInfo(PathOf(name));
+                // This also avoids opening pipes and devices, which have a length of zero.
+                if (file.Length <= from)
+                    return [];
+                using var stream = new FileStream(
+                    file.FullName,
+                    FileMode.Open,
+                    FileAccess.Read,
+                    FileShare.ReadWrite,
+                    bufferSize: 0
+                );
+                var content = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(stream.Length - from, 0, bytes));
+                stream.Position = from;
+                stream.ReadExactly(content);
+                return content;
+            }
+            catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return null;
+            }
+        });
+
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        ListAsync(prefix, after: "", cancellationToken);
+
+    public Task<IReadOnlyList<StoredObject>> ListAsync(
+        string prefix,
+        string after,
+        CancellationToken cancellationToken
+    ) =>
         Run<IReadOnlyList<StoredObject>>(() =>
         {
             RequireRoot();
-            var directory = new DirectoryInfo(Path.Combine(root, Path.GetDirectoryName(prefix) ?? ""));
-            if (!directory.Exists)
-                return [];
             return
             [
-                .. FilesBelow(directory)
-                    .Select(file => (Name: Path.GetRelativePath(root, file.FullName), File: file))
+                .. FilesBelow(prefix[..(prefix.LastIndexOf('/') + 1)], prefix, after)
+                    .Select(name => (Name: name, File: new FileInfo(Path.Combine(root, name))))
                     // Temporary files can be renamed during the enumeration.
-                    .Where(found => found.File.Exists && found.Name.StartsWith(prefix, StringComparison.Ordinal))
+                    .Where(found => found.File.Exists)
                     .Select(found => new StoredObject(found.Name, found.File.Length, new(found.File.LastWriteTimeUtc))),
+            ];
+        });
+
+    public Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
+        Run<IReadOnlyList<string>>(() =>
+        {
+            RequireRoot();
+            // As in a bucket, a directory exists only while it contains an object.
+            return
+            [
+                .. EntriesOf(prefix)
+                    .Where(name => name.EndsWith('/') && FilesBelow(name, name, after: "").Any())
+                    .Select(name => name[prefix.Length..^1]),
             ];
         });
 
@@ -109,21 +153,50 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
 
     public void Dispose() { }
 
-    /// <summary>Skips lost+found, which only root can read in the top directory of an ext4 volume.</summary>
-    static FileSystemEnumerable<FileInfo> FilesBelow(DirectoryInfo directory) =>
-        new(directory.FullName, (ref entry) => (FileInfo)entry.ToFileSystemInfo(), RecursiveWithoutLinks)
-        {
-            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
-            ShouldRecursePredicate = (ref entry) => entry.FileName is not "lost+found",
-        };
+    /// <summary>Returns the names of the matching files, without entering directories that cannot have any.</summary>
+    IEnumerable<string> FilesBelow(string directory, string prefix, string after) =>
+        EntriesOf(directory)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(name =>
+                string.CompareOrdinal(name, after) > 0
+                || (name.EndsWith('/') && after.StartsWith(name, StringComparison.Ordinal))
+            )
+            .SelectMany(name => name.EndsWith('/') ? FilesBelow(name, prefix, after) : [name]);
 
     /// <summary>
-    /// The options for a recursive enumeration that skips symbolic links. If links were followed, anyone with write
-    /// access to the volume could cause files outside the directory to be listed and then removed as garbage.
+    /// Returns the names in a directory, with a final slash for subdirectories. Skips lost+found, which only root can
+    /// read in the top directory of an ext4 volume.
     /// </summary>
-    static readonly EnumerationOptions RecursiveWithoutLinks = new()
+    /// <param name="directory">An empty string, or a name that ends with a slash.</param>
+    List<string> EntriesOf(string directory)
     {
-        RecurseSubdirectories = true,
+        try
+        {
+            return
+            [
+                .. new FileSystemEnumerable<string>(
+                    Path.Combine(root, directory),
+                    (ref entry) => string.Concat(directory, entry.FileName, entry.IsDirectory ? "/" : ""),
+                    WithoutLinks
+                )
+                {
+                    ShouldIncludePredicate = (ref entry) => entry.FileName is not "lost+found",
+                },
+            ];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // A directory is removed together with its last object.
+            return [];
+        }
+    }
+
+    /// <summary>
+    /// The options for an enumeration that skips symbolic links. If links were followed, anyone with write access to
+    /// the volume could cause files outside the directory to be listed and then removed as garbage.
+    /// </summary>
+    static readonly EnumerationOptions WithoutLinks = new()
+    {
         AttributesToSkip = FileAttributes.ReparsePoint,
         IgnoreInaccessible = false,
     };

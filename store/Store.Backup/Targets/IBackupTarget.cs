@@ -76,6 +76,14 @@ public interface IBackupTarget : IDisposable
                 .Distinct(),
         ];
 
+    /// <summary>
+    /// Looks for manifests that were deleted or overwritten but still have an older version, and returns a time at
+    /// which they were current, for --location-as-of. The search is bounded, so with very many versions a later time
+    /// may offer newer backups. Returns <c>null</c> if there are none, or if versions may not be listed.
+    /// </summary>
+    Task<DateTimeOffset?> FindHiddenVersionAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<DateTimeOffset?>(null);
+
     /// <summary>Deletes an object. Does nothing if the object does not exist.</summary>
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 }

@@ -28,6 +28,18 @@ public closed record LocationOptions
         /// <summary>The delay before the first retry. The delay doubles with each further retry.</summary>
         public TimeSpan InitialRetryDelay { get; init; } = TimeSpan.FromMilliseconds(250);
 
+        /// <summary>How long a request is retried while the server is busy or has gone away.</summary>
+        public TimeSpan Patience { get; init; }
+
+        /// <summary>Receives a line for the user from time to time while <see cref="Patience"/> is used.</summary>
+        public Action<string>? OnWait { get; init; }
+
+        /// <summary>The past time at which to read a versioned bucket, or <c>null</c> for the present.</summary>
+        public DateTimeOffset? AsOf { get; init; }
+
+        /// <summary>The start of the names of this location's flags, for use in error messages.</summary>
+        public string FlagPrefix { get; init; } = "--";
+
         public string KeyOf(string name) => Prefix.Length == 0 ? name : $"{Prefix}/{name}";
     }
 
@@ -74,6 +86,10 @@ public closed record LocationOptions
     public IBackupTarget Open() =>
         this switch
         {
+            Server { AsOf: { } time } server => new PastTarget(
+                (ObjectStoreTarget)(server with { AsOf = null }).Open(),
+                time
+            ),
             LocalDirectory(var path) => new DirectoryTarget(path),
             S3 bucket => new S3Target(bucket),
             Azure container => new AzureTarget(container),

@@ -1,11 +1,16 @@
+using System.Runtime.CompilerServices;
+
 namespace Store.Backup.Targets;
 
 /// <summary>
-/// The base class of the S3 and Azure targets, which implements retries, size limits and pagination. Subclasses send
-/// the individual requests.
+/// The base class of the targets in object storage, which implements retries, size limits and pagination. Subclasses
+/// send the individual requests.
 /// </summary>
 public abstract class ObjectStoreTarget : IBackupTarget
 {
+    /// <summary>The largest buffer that is allocated on the server's word, before any data has arrived.</summary>
+    const int MaxInitialBodyBytes = 32 << 20;
+
     readonly LocationOptions.Server options;
     readonly RequestRetrier requests;
 
@@ -14,7 +19,7 @@ public abstract class ObjectStoreTarget : IBackupTarget
         Location = location;
         this.options = options;
         Connector = connector;
-        requests = new(location, options.RequestTimeout, options.InitialRetryDelay, connector, FailureOf);
+        requests = new(location, options, connector, FailureOf);
     }
 
     /// <summary>Reads a response body with the length that the server declared.</summary>
@@ -36,38 +41,35 @@ public abstract class ObjectStoreTarget : IBackupTarget
             cancellationToken
         );
 
-    public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
-    {
-        BodyReader read = (body, length, timeout) =>
-            length > maxBytes
-                ? throw IBackupTarget.TooLarge(Location, name, maxBytes)
-                : ReadBodyAsync(body, length, timeout);
-        return requests.RunAsync(
-            timeout => DownloadAsync(options.KeyOf(name), range: null, read, timeout),
-            cancellationToken
-        );
-    }
+    public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken) =>
+        GetVersionAsync(name, version: null, maxBytes, cancellationToken);
 
-    public Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken)
-    {
-        BodyReader read = (body, length, timeout) => ReadBodyAsync(body, Math.Min(length, bytes), timeout);
-        return requests.RunAsync(
-            timeout => DownloadAsync(options.KeyOf(name), (from, bytes), read, timeout),
-            cancellationToken
-        );
-    }
+    public Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
+        GetVersionAsync(name, version: null, from, bytes, cancellationToken);
 
-    public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        ListObjectsAsync(QueryOf(prefix, after: null), cancellationToken);
+
+    public Task<IReadOnlyList<StoredObject>> ListAsync(
+        string prefix,
+        string after,
+        CancellationToken cancellationToken
+    ) => ListObjectsAsync(QueryOf(prefix, after), cancellationToken);
+
+    public Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
+        DirectoriesOfAsync(ObjectPagesAsync(new(options.KeyOf(prefix), IsDelimited: true), cancellationToken));
+
+    public async Task<DateTimeOffset?> FindHiddenVersionAsync(CancellationToken cancellationToken)
     {
-        var keyPrefix = options.KeyOf(prefix);
-        var listing = new ObjectListing(Location, options.KeyOf(""), keyPrefix);
-        string? page = null;
-        while (
-            await requests.RunAsync(timeout => ListPageAsync(keyPrefix, page, listing, timeout), cancellationToken)
-                is { } next
-        )
-            page = listing.Continue(next);
-        return listing.All;
+        try
+        {
+            return await HiddenBackups.FindAsync(this, cancellationToken);
+        }
+        catch (BackupException e)
+            when (e.Failure == BackupFailure.Denied || (e.InnerException is { } cause && IsUnsupported(cause)))
+        {
+            return null;
+        }
     }
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
@@ -82,6 +84,75 @@ public abstract class ObjectStoreTarget : IBackupTarget
 
     public abstract void Dispose();
 
+    internal Task<byte[]?> GetVersionAsync(
+        string name,
+        string? version,
+        int maxBytes,
+        CancellationToken cancellationToken
+    )
+    {
+        BodyReader read = (body, length, timeout) =>
+            length > maxBytes
+                ? throw IBackupTarget.TooLarge(Location, name, maxBytes)
+                : ReadBodyAsync(body, length, timeout);
+        return requests.RunAsync(
+            timeout => DownloadAsync(options.KeyOf(name), version, range: null, read, timeout),
+            cancellationToken
+        );
+    }
+
+    internal Task<byte[]?> GetVersionAsync(
+        string name,
+        string? version,
+        long from,
+        int bytes,
+        CancellationToken cancellationToken
+    )
+    {
+        BodyReader read = (body, length, timeout) => ReadBodyAsync(body, Math.Min(length, bytes), timeout);
+        return requests.RunAsync(
+            timeout => DownloadAsync(options.KeyOf(name), version, (from, bytes), read, timeout),
+            cancellationToken
+        );
+    }
+
+    internal Task<bool> KeepsVersionsAsync(CancellationToken cancellationToken) =>
+        requests.RunAsync(IsVersionedAsync, cancellationToken);
+
+    /// <summary>Lists the directories below a prefix that contain any version or delete marker.</summary>
+    internal Task<IReadOnlyList<string>> ListVersionedDirectoriesAsync(
+        string prefix,
+        CancellationToken cancellationToken
+    ) => DirectoriesOfAsync(VersionPagesAsync(new(options.KeyOf(prefix), IsDelimited: true), cancellationToken));
+
+    /// <summary>Lists the objects that have versions in the order of their names, reading pages on demand.</summary>
+    internal async IAsyncEnumerable<(string Name, VersionHistory History)> ListHistoriesAsync(
+        string prefix,
+        string? after,
+        DateTimeOffset time,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        string? name = null;
+        var history = new VersionHistory(time);
+        await foreach (var page in VersionPagesAsync(QueryOf(prefix, after), cancellationToken))
+        {
+            // Some servers put the delete markers of a page apart from its versions.
+            foreach (var version in page.Entries.OrderBy(version => version.Name, StringComparer.Ordinal))
+            {
+                if (name is not null && name != version.Name)
+                {
+                    yield return (name, history);
+                    history = new(time);
+                }
+                name = version.Name;
+                history.Add(version);
+            }
+        }
+        if (name is not null)
+            yield return (name, history);
+    }
+
     /// <summary>Uploads an object.</summary>
     /// <returns><c>false</c> if <paramref name="ifAbsent"/> is set and the object exists.</returns>
     private protected abstract Task<bool> UploadAsync(
@@ -92,38 +163,114 @@ public abstract class ObjectStoreTarget : IBackupTarget
     );
 
     /// <summary>Downloads an object or a range of it.</summary>
-    /// <returns>The content, or <c>null</c> if the object does not exist.</returns>
+    /// <param name="version">An <see cref="ObjectVersion.Id"/>, or <c>null</c> for the current version.</param>
+    /// <returns>
+    /// The content, which is empty for a range beyond the end, or <c>null</c> if the object does not exist.
+    /// </returns>
     private protected abstract Task<byte[]?> DownloadAsync(
         string key,
+        string? version,
         (long From, int Bytes)? range,
         BodyReader read,
         CancellationToken timeout
     );
 
-    /// <summary>Adds one page of objects to a listing.</summary>
-    /// <returns>The continuation token, or <c>null</c> after the last page.</returns>
-    private protected abstract Task<string?> ListPageAsync(
-        string prefix,
+    /// <summary>Requests one page of current objects. Their names are whole keys.</summary>
+    /// <param name="page">The continuation token, or <c>null</c> for the first page.</param>
+    private protected abstract Task<ListingPage<StoredObject>> ListPageAsync(
+        ListingQuery query,
         string? page,
-        ObjectListing listing,
         CancellationToken timeout
     );
+
+    /// <summary>Like <see cref="ListPageAsync"/>, but for all versions and delete markers.</summary>
+    private protected virtual Task<ListingPage<ObjectVersion>> ListVersionsPageAsync(
+        ListingQuery query,
+        string? page,
+        CancellationToken timeout
+    ) => Task.FromResult(new ListingPage<ObjectVersion>([], [], Next: null));
+
+    /// <summary>Returns whether the bucket keeps, or once kept, the versions of deleted and replaced objects.</summary>
+    private protected virtual Task<bool> IsVersionedAsync(CancellationToken timeout) => Task.FromResult(false);
 
     private protected abstract Task RemoveAsync(string key, CancellationToken timeout);
 
     /// <summary>Classifies an SDK exception. Returns <c>null</c> for any other exception.</summary>
-    private protected abstract (BackupFailure, string)? FailureOf(Exception e);
+    private protected abstract RequestFailure? FailureOf(Exception e);
+
+    /// <summary>Returns whether an SDK exception says that the server does not implement a request.</summary>
+    private protected virtual bool IsUnsupported(Exception e) => false;
+
+    ListingQuery QueryOf(string prefix, string? after) =>
+        new(options.KeyOf(prefix), string.CompareOrdinal(after, prefix) < 0 ? null : options.KeyOf(after!));
+
+    async Task<IReadOnlyList<StoredObject>> ListObjectsAsync(ListingQuery query, CancellationToken cancellationToken)
+    {
+        var found = new Dictionary<string, StoredObject>(StringComparer.Ordinal);
+        await foreach (var page in ObjectPagesAsync(query, cancellationToken))
+        {
+            foreach (var stored in page.Entries)
+                found[stored.Name] = stored;
+        }
+        return [.. found.Values];
+    }
+
+    static async Task<IReadOnlyList<string>> DirectoriesOfAsync<T>(IAsyncEnumerable<ListingPage<T>> pages) =>
+        await pages.SelectMany(page => page.Directories).Distinct(StringComparer.Ordinal).ToListAsync();
+
+    IAsyncEnumerable<ListingPage<StoredObject>> ObjectPagesAsync(
+        ListingQuery query,
+        CancellationToken cancellationToken
+    ) =>
+        PagesAsync<StoredObject>(
+            (page, timeout) => ListPageAsync(query, page, timeout),
+            ListingOf(query).Accept,
+            cancellationToken
+        );
+
+    IAsyncEnumerable<ListingPage<ObjectVersion>> VersionPagesAsync(
+        ListingQuery query,
+        CancellationToken cancellationToken
+    ) =>
+        PagesAsync<ObjectVersion>(
+            (page, timeout) => ListVersionsPageAsync(query, page, timeout),
+            ListingOf(query).Accept,
+            cancellationToken
+        );
+
+    ObjectListing ListingOf(ListingQuery query) => new(Location, options.KeyOf(""), query);
+
+    async IAsyncEnumerable<ListingPage<T>> PagesAsync<T>(
+        Func<string?, CancellationToken, Task<ListingPage<T>>> request,
+        Func<ListingPage<T>, ListingPage<T>> accept,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        string? token = null;
+        do
+        {
+            var page = accept(await requests.RunAsync(timeout => request(token, timeout), cancellationToken));
+            yield return page;
+            token = page.Next;
+        } while (token is not null);
+    }
 
     /// <summary>Reads a response body. A truncated body counts as a failed request, not as a damaged object.</summary>
     static async Task<byte[]> ReadBodyAsync(Stream body, long bytes, CancellationToken timeout)
     {
-        // The length that the server declared is untrusted, so the buffer grows only as data arrives.
-        using var content = new MemoryStream((int)Math.Clamp(bytes, 0, 1 << 20));
-        var buffer = new byte[64 << 10];
-        while (content.Length <= bytes && await body.ReadAsync(buffer, timeout) is > 0 and var count)
-            content.Write(buffer, 0, count);
-        return content.Length == bytes
-            ? content.ToArray()
-            : throw new IOException($"the response ended after {content.Length} of {bytes} bytes");
+        var content = GC.AllocateUninitializedArray<byte>((int)Math.Clamp(bytes, 0, MaxInitialBodyBytes));
+        var filled = await body.ReadAtLeastAsync(content, content.Length, throwOnEndOfStream: false, timeout);
+        while (filled == content.Length && filled < bytes)
+        {
+            Array.Resize(ref content, (int)Math.Min(bytes, 2L * filled));
+            var rest = content.AsMemory(filled);
+            filled += await body.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, timeout);
+        }
+        if (filled != bytes)
+            throw new IOException($"the response ended after {filled} of {bytes} bytes");
+        // Reaching the end also lets the SDK compare its checksum and reuse the connection.
+        if (await body.ReadAsync(new byte[1], timeout) > 0)
+            throw new IOException($"the response is longer than {bytes} bytes");
+        return content;
     }
 }

@@ -1,24 +1,29 @@
+using System.Diagnostics;
+using Store.Client;
+using Store.Protocol;
 using Store.Telemetry.Throttling;
 
 namespace Store.Backup.Targets;
 
 /// <summary>
-/// Runs a storage request with a timeout, and retries transient failures a few times. Each attempt includes reading the
-/// response body.
+/// Runs a storage request with a timeout, and retries transient failures. Each attempt includes reading the response
+/// body.
 /// </summary>
-/// <param name="requestTimeout">The timeout for one request, including its body.</param>
+/// <remarks>
+/// Every transient failure gets a few attempts. <see cref="LocationOptions.Server.Patience"/> extends them only if the
+/// server says that it is busy, or if the connection fails to a server that has answered before. Otherwise, the likely
+/// cause is a wrong setting.
+/// </remarks>
 /// <param name="connector">Describes failures that occur before a response is received.</param>
 /// <param name="failureOf">
 /// A function that classifies and describes the SDK's other exceptions, or returns <c>null</c> for an unknown
-/// exception. The SDKs can throw any type of exception for a malformed response. Only the first line of the message is
-/// reported.
+/// exception. The SDKs can throw any type of exception for a malformed response.
 /// </param>
 sealed class RequestRetrier(
     string location,
-    TimeSpan requestTimeout,
-    TimeSpan initialRetryDelay,
+    LocationOptions.Server options,
     ServerConnector connector,
-    Func<Exception, (BackupFailure Failure, string Message)?> failureOf
+    Func<Exception, RequestFailure?> failureOf
 )
 {
     const int Attempts = 4;
@@ -30,28 +35,39 @@ sealed class RequestRetrier(
         "a backup was moved to an archive storage tier and cannot be read; restore it from the archive, and make sure"
         + " that no lifecycle rule moves or deletes backups";
 
+    static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10),
+        NoticeInterval = TimeSpan.FromSeconds(10);
+
+    readonly Lock gate = new();
+    long? lastNotice;
+    volatile bool hasAnswered;
+
     /// <summary>Runs a request with retries.</summary>
     /// <param name="request">Sends the request. Its token is canceled when the timeout expires.</param>
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> request, CancellationToken cancellationToken)
     {
+        var started = Stopwatch.GetTimestamp();
         for (var attempt = 1; ; attempt++)
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(requestTimeout);
+            limit.CancelAfter(options.RequestTimeout);
             try
             {
-                return await request(limit.Token);
+                var result = await request(limit.Token);
+                hasAnswered = true;
+                return result;
             }
-            catch (Exception e) when (!cancellationToken.IsCancellationRequested && FailureOf(e) is { } error)
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested && e is not BackupException)
             {
-                if (error.Failure != BackupFailure.Unreachable || attempt == Attempts)
-                    throw new BackupException(
-                        error.Failure,
-                        $"{location}: {error.Message.Split('\n')[0].TrimEnd()}",
-                        e
-                    );
+                var (failure, canWait) = Classify(e);
+                var message = $"{location}: {failure.Message.Split('\n')[0].TrimEnd()}";
+                var remaining = canWait ? options.Patience - Stopwatch.GetElapsedTime(started) : TimeSpan.Zero;
+                if (failure.Kind != BackupFailure.Unreachable || (attempt >= Attempts && remaining <= TimeSpan.Zero))
+                    throw new BackupException(failure.Kind, message, e) { IsLocked = failure.IsLocked };
+                if (attempt >= Attempts)
+                    Notify(message, remaining);
             }
-            await Task.Delay(new Backoff(initialRetryDelay, TimeSpan.MaxValue).Delay(attempt - 1), cancellationToken);
+            await Task.Delay(new Backoff(options.InitialRetryDelay, MaxDelay).Delay(attempt - 1), cancellationToken);
         }
     }
 
@@ -68,14 +84,34 @@ sealed class RequestRetrier(
         code is { Length: > 0 and <= MaxCodeLength }
         && code.Replace("KMS.", "", StringComparison.Ordinal).All(char.IsAsciiLetterOrDigit);
 
-    (BackupFailure Failure, string Message)? FailureOf(Exception e) =>
-        e switch
+    (RequestFailure Failure, bool CanWait) Classify(Exception e)
+    {
+        if (e is OperationCanceledException { InnerException: not TimeoutException })
+            return (
+                new(BackupFailure.Unreachable, $"no response within {options.RequestTimeout.TotalSeconds} s"),
+                hasAnswered
+            );
+        if (failureOf(e) is { } response)
         {
-            BackupException => null,
-            OperationCanceledException { InnerException: not TimeoutException } => (
-                BackupFailure.Unreachable,
-                $"no response within {requestTimeout.TotalSeconds} s"
-            ),
-            _ => failureOf(e) ?? connector.FailureOf(e) ?? (BackupFailure.Unreachable, MalformedResponse),
-        };
+            if (response.IsBusy)
+                hasAnswered = true;
+            return (response, response.IsBusy);
+        }
+        return connector.FailureOf(e) is var (kind, message)
+            ? (new(kind, message), hasAnswered)
+            : (new(BackupFailure.Unreachable, MalformedResponse), false);
+    }
+
+    /// <summary>Reports a wait, but only once in a while however many requests are waiting.</summary>
+    void Notify(string message, TimeSpan remaining)
+    {
+        lock (gate)
+        {
+            if (lastNotice is { } last && Stopwatch.GetElapsedTime(last) < NoticeInterval)
+                return;
+            lastNotice = Stopwatch.GetTimestamp();
+        }
+        var rounded = TimeSpan.FromSeconds(Math.Ceiling(remaining.TotalSeconds));
+        options.OnWait?.Invoke(UntrustedText.Line($"{message}; retrying for up to {GoDuration.Format(rounded)}"));
+    }
 }

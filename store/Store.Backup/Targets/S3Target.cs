@@ -12,14 +12,14 @@ namespace Store.Backup.Targets;
 /// <remarks>
 /// S3-compatible servers often reject the checksums that the AWS SDK adds by default. Requests to such servers use
 /// Content-MD5 instead, which all servers support and which buckets with Object Lock require. Manifests are uploaded
-/// with If-None-Match. A server that ignores this header overwrites the object, which is harmless because names are
-/// never reused.
+/// with If-None-Match. A server that ignores or rejects this header gets to overwrite the object.
 /// </remarks>
 public sealed class S3Target : ObjectStoreTarget
 {
     readonly LocationOptions.S3 options;
     readonly int pageSize;
     readonly AmazonS3Client client;
+    volatile bool rejectsConditions;
 
     /// <summary>Creates a target for an S3 bucket.</summary>
     /// <param name="pageSize">The maximum number of objects in one page of a listing.</param>
@@ -61,16 +61,47 @@ public sealed class S3Target : ObjectStoreTarget
         new(
             options.Endpoint,
             options.CAFile,
-            "specify its CA with --s3-cacert (s3.caSecretRef on Kubernetes)",
+            $"specify its CA with {options.FlagPrefix}s3-cacert (s3.caSecretRef on Kubernetes)",
             options.PathStyle || options.Endpoint is null
                 ? null
-                : "most S3-compatible servers require path-style URLs: add --s3-path-style (s3.pathStyle on Kubernetes)"
+                : $"most S3-compatible servers require path-style URLs: add {options.FlagPrefix}s3-path-style"
+                    + " (s3.pathStyle on Kubernetes)"
         );
 
     private protected override async Task<bool> UploadAsync(
         string key,
         ReadOnlyMemory<byte> content,
         bool ifAbsent,
+        CancellationToken timeout
+    )
+    {
+        if (!ifAbsent || rejectsConditions)
+        {
+            await PutObjectAsync(key, content, ifNoneMatch: null, timeout);
+            return true;
+        }
+        try
+        {
+            await PutObjectAsync(key, content, ifNoneMatch: "*", timeout);
+            return true;
+        }
+        catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.PreconditionFailed)
+        {
+            return false;
+        }
+        catch (AmazonS3Exception e) when (IsUnsupported(e))
+        {
+            await PutObjectAsync(key, content, ifNoneMatch: null, timeout);
+            // Only this success shows that the server objected to the condition, and not to another header.
+            rejectsConditions = true;
+            return true;
+        }
+    }
+
+    Task<PutObjectResponse> PutObjectAsync(
+        string key,
+        ReadOnlyMemory<byte> content,
+        string? ifNoneMatch,
         CancellationToken timeout
     )
     {
@@ -81,68 +112,129 @@ public sealed class S3Target : ObjectStoreTarget
             InputStream = new ReadOnlyMemoryStream(content),
             UseChunkEncoding = false,
             MD5Digest = options.Endpoint is null ? null : Digest(content.Span),
-            IfNoneMatch = ifAbsent ? "*" : null,
+            IfNoneMatch = ifNoneMatch,
         };
         if (options.Encryption is { } encryption)
         {
             request.ServerSideEncryptionMethod = ServerSideEncryptionMethod.FindValue(encryption.Method);
             request.ServerSideEncryptionKeyManagementServiceKeyId = encryption.KeyId;
         }
-        try
-        {
-            await client.PutObjectAsync(request, timeout);
-            return true;
-        }
-        catch (AmazonS3Exception e) when (ifAbsent && e.StatusCode == HttpStatusCode.PreconditionFailed)
-        {
-            return false;
-        }
+        return client.PutObjectAsync(request, timeout);
     }
 
     private protected override async Task<byte[]?> DownloadAsync(
         string key,
+        string? version,
         (long From, int Bytes)? range,
         BodyReader read,
         CancellationToken timeout
     )
     {
-        var request = new GetObjectRequest { BucketName = options.Bucket, Key = key };
+        var request = new GetObjectRequest
+        {
+            BucketName = options.Bucket,
+            Key = key,
+            VersionId = version,
+        };
         if (range is var (from, bytes))
             request.ByteRange = new(from, from + bytes - 1);
         try
         {
             using var response = await client.GetObjectAsync(request, timeout);
+            if (range is { From: > 0 } && response.HttpStatusCode != HttpStatusCode.PartialContent)
+                throw new BackupException(
+                    BackupFailure.Misconfigured,
+                    $"{Location}: the server does not support range requests"
+                );
             return await read(response.ResponseStream, response.ContentLength, timeout);
         }
         catch (AmazonS3Exception e) when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
         {
             return null;
         }
+        catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+        {
+            return [];
+        }
     }
 
-    private protected override async Task<string?> ListPageAsync(
-        string prefix,
+    private protected override async Task<ListingPage<StoredObject>> ListPageAsync(
+        ListingQuery query,
         string? page,
-        ObjectListing listing,
         CancellationToken timeout
     )
     {
         var request = new ListObjectsV2Request
         {
             BucketName = options.Bucket,
-            Prefix = prefix,
+            Prefix = query.Prefix,
+            StartAfter = page is null ? query.After : null,
+            Delimiter = query.IsDelimited ? "/" : null,
             MaxKeys = pageSize,
             ContinuationToken = page,
         };
         var response = await client.ListObjectsV2Async(request, timeout);
-        foreach (var stored in response.S3Objects ?? [])
-            listing.Add(
-                stored.Key,
-                stored.Size ?? 0,
-                new(stored.LastModified?.ToUniversalTime() ?? DateTime.MinValue, TimeSpan.Zero)
-            );
-        return response.IsTruncated is true ? response.NextContinuationToken ?? "" : null;
+        var objects = (response.S3Objects ?? []).Select(stored => new StoredObject(
+            stored.Key,
+            stored.Size ?? 0,
+            TimeOf(stored.LastModified)
+        ));
+        return new(
+            [.. objects],
+            response.CommonPrefixes ?? [],
+            response.IsTruncated is true ? response.NextContinuationToken ?? "" : null
+        );
     }
+
+    private protected override async Task<ListingPage<ObjectVersion>> ListVersionsPageAsync(
+        ListingQuery query,
+        string? page,
+        CancellationToken timeout
+    )
+    {
+        // The token consists of a version ID and a key. Only the key can contain a line break.
+        var markers = page?.Split('\n', 2);
+        var request = new ListVersionsRequest
+        {
+            BucketName = options.Bucket,
+            Prefix = query.Prefix,
+            KeyMarker = markers is null ? query.After : markers[1],
+            VersionIdMarker = markers is [{ Length: > 0 } id, _] ? id : null,
+            Delimiter = query.IsDelimited ? "/" : null,
+            MaxKeys = pageSize,
+        };
+        var response = await client.ListVersionsAsync(request, timeout);
+        var versions = (response.Versions ?? []).Select(version => new ObjectVersion(
+            version.Key,
+            version.VersionId,
+            version.Size ?? 0,
+            TimeOf(version.LastModified),
+            version.IsLatest is true
+        )
+        {
+            IsDeleteMarker = version.IsDeleteMarker is true,
+        });
+        return new(
+            [.. versions],
+            response.CommonPrefixes ?? [],
+            response.IsTruncated is true ? $"{response.NextVersionIdMarker}\n{response.NextKeyMarker}" : null
+        );
+    }
+
+    private protected override async Task<bool> IsVersionedAsync(CancellationToken timeout)
+    {
+        try
+        {
+            var status = (await client.GetBucketVersioningAsync(options.Bucket, timeout)).VersioningConfig?.Status;
+            return status == VersionStatus.Enabled || status == VersionStatus.Suspended;
+        }
+        catch (AmazonS3Exception e) when (IsUnsupported(e))
+        {
+            return false;
+        }
+    }
+
+    static DateTimeOffset TimeOf(DateTime? time) => new(time?.ToUniversalTime() ?? DateTime.MinValue, TimeSpan.Zero);
 
     private protected override Task RemoveAsync(string key, CancellationToken timeout) =>
         client.DeleteObjectAsync(options.Bucket, key, timeout);
@@ -155,73 +247,10 @@ public sealed class S3Target : ObjectStoreTarget
     )]
     static string Digest(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
 
-    private protected override (BackupFailure, string)? FailureOf(Exception e) =>
-        e switch
-        {
-            // S3 returns an error code in an XML body. A response without an error code did not come from an S3 server.
-            AmazonServiceException { ErrorCode: nameof(HttpStatusCode.BadRequest) } => (
-                BackupFailure.Unreachable,
-                $"the server responded with status 400{Connector.SchemeHint("https")}"
-            ),
-            // Only this object is unavailable. Reporting a failure of the whole target would make all other backups
-            // unusable too.
-            AmazonServiceException { ErrorCode: "InvalidObjectState" } => (
-                BackupFailure.Damaged,
-                RequestRetrier.Archived
-            ),
-            // Replace the SDK's message, which lists every credential source that it tried.
-            (AmazonClientException or AmazonServiceException { StatusCode: default(HttpStatusCode) })
-            and not AmazonUnmarshallingException
-                when e.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) => (
-                BackupFailure.Misconfigured,
-                "no S3 credentials found; set --s3-credentials-dir to a directory that contains the files access-key-id"
-                    + " and secret-access-key (s3.credentialsSecretRef on Kubernetes)"
-            ),
-            // There was no response, or the SDK could not parse it and included the whole body in the message.
-            AmazonServiceException { StatusCode: default(HttpStatusCode) } => null,
-            AmazonServiceException response => (
-                KindOf(response),
-                RequestRetrier.DescribeStatus((int)response.StatusCode, response.ErrorCode) + HintOf(response)
-            ),
-            AmazonClientException => (BackupFailure.Unreachable, e.Message),
-            _ => null,
-        };
+    private protected override RequestFailure? FailureOf(Exception e) => S3Errors.FailureOf(e, options, Connector);
 
-    /// <summary>Returns an explanation that replaces the server's untrusted error message.</summary>
-    static string HintOf(AmazonServiceException response) =>
-        response switch
-        {
-            { ErrorCode: "InvalidAccessKeyId" } => ": the server does not recognize the access key ID",
-            { ErrorCode: "SignatureDoesNotMatch" } => ": the secret access key does not match the access key ID",
-            { ErrorCode: "RequestTimeTooSkewed" } => ": the local clock differs too much from the server's clock",
-            { ErrorCode: "AuthorizationHeaderMalformed" }
-            or { StatusCode: >= HttpStatusCode.Ambiguous and < HttpStatusCode.BadRequest } =>
-                ": the bucket is in a different region or at a different endpoint; specify --s3-region or --s3-endpoint"
-                    + " (s3.region and s3.endpoint on Kubernetes)",
-            _ => "",
-        };
-
-    /// <summary>
-    /// Classifies an S3 error. Quota errors are checked first, because a server may report them with the same status
-    /// code as an access denied error.
-    /// </summary>
-    static BackupFailure KindOf(AmazonServiceException response) =>
-        response switch
-        {
-            {
-                ErrorCode: "QuotaExceeded"
-                    or "EntityTooLarge"
-                    or "XMinioStorageFull"
-                    or "XMinioAdminBucketQuotaExceeded"
-            }
-            or { StatusCode: HttpStatusCode.InsufficientStorage } => BackupFailure.Full,
-            // The KMS key of this object was disabled or deleted. Objects that use other keys are still readable.
-            _ when response.ErrorCode?.StartsWith("KMS.", StringComparison.Ordinal) is true =>
-                BackupFailure.Misconfigured,
-            { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } => BackupFailure.Denied,
-            { ErrorCode: "NoSuchBucket" } => BackupFailure.Misconfigured,
-            _ => BackupFailure.Unreachable,
-        };
+    private protected override bool IsUnsupported(Exception e) =>
+        e is AmazonS3Exception { StatusCode: HttpStatusCode.NotImplemented };
 
     sealed class ClientFactory(ServerConnector connector, LocationOptions.S3 options) : HttpClientFactory
     {
