@@ -372,6 +372,7 @@ public sealed class StateMachine
             Term = AppliedTerm.Value,
             RejectedCost = state.Quota.RejectedCost,
             Hash = batch.Hash,
+            FeatureLevel = state.Cluster.View.FeatureLevel,
         };
         // Readers must have a state to retry with before the rows of their views disappear.
         var next = CreateSources();

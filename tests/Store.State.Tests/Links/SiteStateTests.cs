@@ -1,4 +1,6 @@
 using Google.Protobuf;
+using Store.Protocol;
+using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
 using Store.State.Engine;
 using Store.State.Links;
@@ -395,6 +397,33 @@ public sealed class SiteStateTests
 
         Assert.Null(b.Plan(a.State).Problem);
         Assert.Equal(ProblemReason.IncompatibleVersion, b.Plan(finalized).Problem?.Reason);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Oldest, false)]
+    [InlineData(FeatureLevels.Oldest, true)]
+    [InlineData(FeatureLevels.Newest, false)]
+    [InlineData(FeatureLevels.Newest, true)]
+    public void A_standby_keeps_its_feature_level_when_it_copies_a_primary(uint primaryLevel, bool isStaged)
+    {
+        var primary = SiteMachine.Primary("a", AtLevel(primaryLevel));
+        var standby = new SiteMachine("b", AtLevel(FeatureLevels.Newest));
+
+        // A staged copy replaces the data of an earlier one.
+        foreach (var step in primary.CopySteps(isStaged: false).Concat(isStaged ? primary.CopySteps(isStaged) : []))
+            Assert.Equal(StoreError.None, standby.Step(step));
+        standby.Machine.Reopen();
+
+        Assert.Equal(FeatureLevels.Newest, standby.State.FeatureLevel);
+        Assert.Null(LinkLevels.CheckSource(standby.Machine.View, primary.State));
+
+        static Machine AtLevel(uint level)
+        {
+            var machine = new Machine();
+            var incarnation = new ClusterIncarnation { Value = 1, FeatureLevel = level };
+            machine.Run(new() { Incarnation = incarnation });
+            return machine;
+        }
     }
 
     [Fact]
