@@ -25,7 +25,7 @@ help:
 	  'make test-k3s     Run the demo on K3s in Docker (requires root)' \
 	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
 	  'make bench        Benchmark against etcd with TLS (13 minutes; BENCH_ARGS="--help" lists the options)' \
-	  'make upgrade-binaries  Build the last release and a simulated next one, for the upgrade tests' \
+	  'make upgrade-binaries  Build the release that the upgrade tests start from' \
 	  'make build        Build out/store/store and out/operator/store-operator' \
 	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
 	  'make images       Build the container images in out/images: store.tar, operator.tar and etcd.tar (kubeadm)' \

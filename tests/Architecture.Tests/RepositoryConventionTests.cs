@@ -43,12 +43,6 @@ public sealed partial class RepositoryConventionTests
         Assert.Empty(found);
     }
 
-    /// <summary>Only a soak shard builds the patch, so a conflict would otherwise be noticed late.</summary>
-    [Fact]
-    [Tier2]
-    public void The_patch_that_simulates_the_next_release_applies() =>
-        Shell.Run("git", "-C", Repository.Root, "apply", "--check", "tests/releases/next-level.patch").Succeeded();
-
     [Fact]
     public void The_product_contains_no_C()
     {

@@ -6,13 +6,11 @@ namespace Chaos.Tests;
 /// <summary>Upgrades two of three members, rolls them back, upgrades all of them, and finalizes.</summary>
 static class UpgradeProcedure
 {
-    const uint NextLevel = FeatureLevels.Newest + 1;
-
     public static IReadOnlyList<Fault> Steps =>
         [
-            .. new[] { 0, 1 }.Select(host => Install("upgrade", host, Binaries.NextStore)),
+            .. new[] { 0, 1 }.Select(host => Install("upgrade", host, Binaries.Store)),
             .. new[] { 0, 1 }.Select(host => Install("rollback", host, Binaries.PreviousStore)),
-            .. new[] { 2, 1, 0 }.Select(host => Install("upgrade", host, Binaries.NextStore)),
+            .. new[] { 2, 1, 0 }.Select(host => Install("upgrade", host, Binaries.Store)),
             new("finalization", FaultKind.Host, FinalizeAsync),
         ];
 
@@ -37,8 +35,8 @@ static class UpgradeProcedure
             async () =>
             {
                 var member = fault.Cluster.Connect(fault.Random.Pick(fault.Cluster.Hosts));
-                var call = await member.CallAsync(new FinalizeRequest { FeatureLevel = NextLevel });
-                return call.Response is UpgradeStatus { FeatureLevel: NextLevel } ? null : call.ToString();
+                var call = await member.CallAsync(new FinalizeRequest { FeatureLevel = FeatureLevels.Newest });
+                return call.Response is UpgradeStatus { FeatureLevel: FeatureLevels.Newest } ? null : call.ToString();
             },
             description: "the upgrade is finalized"
         );

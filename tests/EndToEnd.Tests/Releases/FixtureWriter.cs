@@ -134,7 +134,7 @@ sealed class FixtureWriter(Fixture fixture, MemberProcess primary, MemberProcess
         string[] flags = [root.Flags[1], $"--encryption-key-file={fixture.BackupKey}", "--incremental-interval=200ms"];
         await using var agent = new BackupAgent(primary, fixture.Backups, flags);
         for (var count = 0; count < 4; count++)
-            await agent.WaitForAsync(await root.PutAsync("counter", $"{count}"));
+            await agent.WaitUntilBackedUpAsync(await root.PutAsync("counter", $"{count}"));
         (
             await Etcdctl.RunAsync("3.5", primary.Endpoint, [root.Flags[1], "snapshot", "save", fixture.Snapshot])
         ).Succeeded();

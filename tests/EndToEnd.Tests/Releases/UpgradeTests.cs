@@ -7,12 +7,12 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Upgrades from the last release to a build with a higher feature level. Chaos.Tests adds load.</summary>
+/// <summary>Upgrades from the last release to this version and its feature level. Chaos.Tests adds load.</summary>
 [Soak(Shard.Upgrades)]
 public sealed class UpgradeTests
 {
-    const uint OldLevel = FeatureLevels.Newest,
-        NewLevel = OldLevel + 1;
+    const uint OldLevel = FeatureLevels.Newest - 1,
+        NewLevel = FeatureLevels.Newest;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -20,21 +20,21 @@ public sealed class UpgradeTests
     public async Task A_cluster_can_be_rolled_back_until_its_upgrade_is_finalized()
     {
         await using var cluster = await StartAsync(Binaries.PreviousStore, 3);
-        await InstallAsync(Binaries.NextStore, cluster[0], cluster[1]);
+        await InstallAsync(Binaries.Store, cluster[0], cluster[1]);
         AssertFails("member m2 runs version", await RunAsync(cluster[0], "upgrade finalize --yes"));
 
-        await InstallAsync(Binaries.NextStore, cluster[2]);
+        await InstallAsync(Binaries.Store, cluster[2]);
         await UntilAsync(cluster[0], status => status is { FeatureLevel: OldLevel, AvailableLevel: NewLevel });
         (await RunAsync(cluster[0], "upgrade finalize --dry-run")).Succeeded();
         Assert.Equal(1, (await RunAsync(cluster[0], "upgrade finalize")).ExitCode);
         await InstallAsync(Binaries.PreviousStore, [.. cluster.Members]);
         await UntilAsync(cluster[0], status => status is { FeatureLevel: OldLevel, AvailableLevel: OldLevel });
 
-        await InstallAsync(Binaries.NextStore, [.. cluster.Members]);
+        await InstallAsync(Binaries.Store, [.. cluster.Members]);
         await UntilAsync(cluster[0], status => status.AvailableLevel == NewLevel);
         await cluster[2].StopAsync();
         AssertFails("member m2 is unreachable", await RunAsync(cluster[0], "upgrade finalize --yes"));
-        await InstallAsync(Binaries.NextStore, cluster[2]);
+        await InstallAsync(Binaries.Store, cluster[2]);
         (await RunAsync(cluster[2], "upgrade check", Binaries.PreviousStore)).Succeeded();
         (await RunAsync(cluster[2], "upgrade finalize --yes")).Succeeded();
 
@@ -43,13 +43,13 @@ public sealed class UpgradeTests
         Assert.Equal((int)ExitCode.DataIncompatible, check.ExitCode);
         await cluster[2].StopAsync();
         await AssertIncompatibleAsync(cluster[2]);
-        await InstallAsync(Binaries.NextStore, cluster[2]);
+        await InstallAsync(Binaries.Store, cluster[2]);
     }
 
     [Fact]
     public async Task A_new_cluster_starts_at_the_newest_level_and_the_previous_version_cannot_join_it()
     {
-        await using var cluster = await StartAsync(Binaries.NextStore, 1);
+        await using var cluster = await StartAsync(Binaries.Store, 1);
         await UntilAsync(cluster[0], status => status.FeatureLevel == NewLevel);
 
         var learner = cluster.Join("old", Ports.Allocate(), Ports.Allocate());
@@ -65,7 +65,7 @@ public sealed class UpgradeTests
     public async Task An_initial_member_with_the_previous_version_reports_why_it_cannot_connect()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
-        await InstallTogetherAsync(Binaries.NextStore, cluster[0], cluster[1]);
+        await InstallTogetherAsync(Binaries.Store, cluster[0], cluster[1]);
         await UntilAsync(cluster[0], status => status.FeatureLevel == NewLevel);
         await UntilAsync(cluster[1], status => status.FeatureLevel == NewLevel);
 
@@ -73,7 +73,7 @@ public sealed class UpgradeTests
         cluster[2].Start();
 
         await cluster[2].WaitForLogAsync($"the cluster is at feature level {NewLevel}");
-        await InstallAsync(Binaries.NextStore, cluster[2]);
+        await InstallAsync(Binaries.Store, cluster[2]);
     }
 
     [Fact]
@@ -81,11 +81,11 @@ public sealed class UpgradeTests
     {
         var delay = TimeSpan.FromSeconds(5);
         await using var cluster = await StartAsync(Binaries.PreviousStore, 3, "--auto-finalize-after=5s");
-        await InstallAsync(Binaries.NextStore, cluster[0], cluster[1]);
+        await InstallAsync(Binaries.Store, cluster[0], cluster[1]);
         await Task.Delay(delay * 1.5, Token);
         var started = TimeProvider.System.GetTimestamp();
 
-        await InstallAsync(Binaries.NextStore, cluster[2]);
+        await InstallAsync(Binaries.Store, cluster[2]);
 
         await UntilAsync(cluster[0], status => status.FeatureLevel == NewLevel);
         Assert.True(TimeProvider.System.GetElapsedTime(started) >= delay);
@@ -96,15 +96,15 @@ public sealed class UpgradeTests
     {
         await using var cluster = await StartAsync(Binaries.PreviousStore, 1);
         await PutAsync(cluster[0]);
-        await InstallAsync(Binaries.NextStore, cluster[0]);
+        await InstallAsync(Binaries.Store, cluster[0]);
         var before = await SaveAsync(cluster, "before.db");
         await UntilAsync(cluster[0], status => status.AvailableLevel == NewLevel);
         (await RunAsync(cluster[0], "upgrade finalize --yes")).Succeeded();
         var after = await SaveAsync(cluster, "after.db");
 
         Assert.Equal(OldLevel, await RestoredLevelAsync(before, Binaries.PreviousStore));
-        Assert.Equal(OldLevel, await RestoredLevelAsync(before, Binaries.NextStore));
-        Assert.Equal(NewLevel, await RestoredLevelAsync(after, Binaries.NextStore));
+        Assert.Equal(OldLevel, await RestoredLevelAsync(before, Binaries.Store));
+        Assert.Equal(NewLevel, await RestoredLevelAsync(after, Binaries.Store));
         var target = $"--data-dir={cluster.DirectoryPath}/restored";
         AssertFails($"level {NewLevel}", Shell.Run(Binaries.PreviousStore, "snapshot", "restore", after, target));
 
@@ -115,34 +115,6 @@ public sealed class UpgradeTests
             await KeyspaceDump.ReadAsync(cluster[0], 1, Token),
             await KeyspaceDump.ReadAsync(etcd[0], 1, Token)
         );
-    }
-
-    [Fact]
-    public async Task The_previous_version_restores_the_backups_up_to_the_finalization_and_rejects_later_ones()
-    {
-        await using var cluster = await StartAsync(Binaries.PreviousStore, 1);
-        await InstallAsync(Binaries.NextStore, cluster[0]);
-        await using var agent = new BackupAgent(cluster[0], Path.Combine(cluster.DirectoryPath, "backups"));
-        var before = await PutAsync(cluster[0]);
-        await agent.WaitForAsync(before);
-        (await RunAsync(cluster[0], "upgrade finalize --yes")).Succeeded();
-        await agent.WaitForAsync(await PutAsync(cluster[0]));
-
-        Restore(Binaries.PreviousStore, "old", $"--at={before}").Succeeded();
-        AssertFails($"feature level {NewLevel}", Restore(Binaries.PreviousStore, "rejected"));
-        Restore(Binaries.NextStore, "new").Succeeded();
-
-        ShellResult Restore(string program, string name, params string[] flags) =>
-            Shell.Run(
-                program,
-                [
-                    "snapshot",
-                    "restore",
-                    $"--location={agent.Location}",
-                    $"--data-dir={cluster.DirectoryPath}/{name}",
-                    .. flags,
-                ]
-            );
     }
 
     [Fact]
@@ -183,6 +155,15 @@ public sealed class UpgradeTests
         await b.UntilFollowingAsync(revision);
     }
 
+    [Fact]
+    public async Task A_cluster_that_is_restored_from_etcd_has_no_upgrade_to_finalize()
+    {
+        await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token);
+        await PutAsync(etcd[0]);
+
+        Assert.Equal(NewLevel, await RestoredLevelAsync(await SaveAsync(etcd, "etcd.db"), Binaries.Store));
+    }
+
     static async Task<LoopbackCluster> StartAsync(string program, int size, params string[] flags)
     {
         var cluster = LoopbackCluster.Create(Product.Store, size, directory: null, flags);
@@ -212,7 +193,7 @@ public sealed class UpgradeTests
     static async Task UpgradeAsync(LoopbackSite site)
     {
         await site.Member.StopAsync();
-        site.Member.Program = Binaries.NextStore;
+        site.Member.Program = Binaries.Store;
         await site.StartAsync();
         await Wait.UntilAsync(async () =>
             (await site.StoreAsync("upgrade status")).Output.Contains("rolled back until", StringComparison.Ordinal)

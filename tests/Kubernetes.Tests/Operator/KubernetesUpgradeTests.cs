@@ -4,7 +4,7 @@ using static Kubernetes.Tests.StoreClusterFixture;
 
 namespace Kubernetes.Tests;
 
-/// <summary>Upgrades real pods from an earlier commit to a build with a higher feature level.</summary>
+/// <summary>Upgrades real pods from the last release to this version and its feature level.</summary>
 [Collection<KubernetesInstallation>]
 [Soak(Shard.KubernetesUpgrades)]
 public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLifetime
@@ -17,7 +17,7 @@ public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLif
     public async ValueTask InitializeAsync()
     {
         previous = await VersionImage.LoadAsync(Binaries.PreviousStore, "previous");
-        next = await VersionImage.LoadAsync(Binaries.NextStore, "next");
+        next = await VersionImage.LoadAsync(Binaries.Store, "next");
         await Kubectl.ApplyAsync(
             $$"""
             apiVersion: storecluster.io/v1beta1
@@ -46,9 +46,10 @@ public sealed class KubernetesUpgradeTests(ITestOutputHelper output) : IAsyncLif
         await UntilAllRunAsync(previous, level: 1);
         await SetImageAsync(next);
         await UntilAllRunAsync(next, level: 1, available: 2);
+        var version = Shell.Run(Binaries.Store, "--version").Succeeded().Output;
         await UntilAsync(
             "the new version",
-            now => $"{now.GetProperty("version")}".EndsWith("-next", StringComparison.Ordinal),
+            now => version.Contains($"Store Version: {now.GetProperty("version")}\n", StringComparison.Ordinal),
             Cluster
         );
         await client.WaitForNextWriteAsync();

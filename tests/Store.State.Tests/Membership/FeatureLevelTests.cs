@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>This build has only one level. The shard <c>upgrades</c> runs a build with two.</summary>
+/// <summary>Upgrades to a level that this build does not support. The shard <c>upgrades</c> runs real ones.</summary>
 public sealed class FeatureLevelTests
 {
     const uint Next = FeatureLevels.Newest + 1;

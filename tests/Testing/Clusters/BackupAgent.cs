@@ -37,12 +37,6 @@ public sealed class BackupAgent : IAsyncDisposable
     public static string[] UnencryptedUnlessChosen(IEnumerable<string> flags) =>
         flags.Any(flag => flag.Split('=')[0] is "--encryption-key-file" or "--unencrypted") ? [] : ["--unencrypted"];
 
-    /// <summary>Waits until a backup has been taken at a revision. The name of its manifest starts with it.</summary>
-    public Task WaitForAsync(long revision) =>
-        Wait.UntilAsync(() =>
-            Directory.EnumerateFiles(Location, $"{revision:D19}-*.json", SearchOption.AllDirectories).Any()
-        );
-
     /// <summary>Waits until the backups have reached a revision.</summary>
     public Task WaitUntilBackedUpAsync(long revision) =>
         Wait.ForAsync(

@@ -18,12 +18,9 @@ public static class Binaries
             "build store/Store, or set STORE_BIN to the path of a store executable"
         );
 
-    /// <summary>The native store of the last release.</summary>
+    /// <summary>The native store of the last release with a lower feature level.</summary>
     public static string PreviousStore =>
         RequireFile(Repository.At("out/store-previous/store"), "run `make upgrade-binaries`");
-
-    /// <summary>The store under test with an additional feature level, which simulates the next release.</summary>
-    public static string NextStore => RequireFile(Repository.At("out/store-next/store"), "run `make upgrade-binaries`");
 
     public static string Etcd => Path.Combine(EtcdDirectory, "etcd");
 
