@@ -49,6 +49,17 @@ sealed record Options
           --phases A,B          With --gigabytes, the phases to run: load, restart, read, overwrite, kill, compact,
                                 defragment, snapshot, backup, reindex, delete (default: all). Until the delete phase
                                 has run, the next run with the same size continues with the existing data.
+          --backups             Measure full backups and restores without TLS (about 20 minutes and 15 GB of disk).
+          --backup-parts A,B    Like --backups, but only these parts: pods and keys compare one member with etcd, large
+                                compares it with more pods, window restores the point before an automatic full backup
+                                under the load of many nodes, and latency measures writes during full backups under
+                                that load, in --rounds.
+          --backup-gigabytes N  Size of the part pods (default: 1).
+          --backup-factor N     Size of the part large, as a multiple of the part pods (default: 10).
+          --backup-keys N       Number of keys in the part keys, with values of 100 bytes (default: 2000000).
+          --backup-nodes N      Nodes in the parts window and latency, each with --pods-per-node (default: 5000).
+          --backup-seconds S    Length of the quiet and of the busy half of each round of the part latency (default:
+                                20). The load has a burst every 10 seconds, so use a multiple of that.
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
                                 (about 7 minutes). Includes --large-commands.
@@ -122,6 +133,7 @@ sealed record Options
             && !Kubernetes
             && !MeasuresTenants
             && Gigabytes == 0
+            && BackupParts.Count == 0
         );
 
     /// <summary>The selected workloads that measure replication between clusters.</summary>
@@ -150,6 +162,13 @@ sealed record Options
     public double Gigabytes { get; init; }
 
     public IReadOnlyList<CapacityPhase> Phases { get; init; } = Enum.GetValues<CapacityPhase>();
+
+    public IReadOnlyList<BackupPart> BackupParts { get; init; } = [];
+    public double BackupGigabytes { get; init; } = 1;
+    public double BackupFactor { get; init; } = 10;
+    public int BackupKeys { get; init; } = 2_000_000;
+    public int BackupNodes { get; init; } = 5_000;
+    public TimeSpan BackupPeriod { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
@@ -218,6 +237,10 @@ sealed record Options
             "--pauses" => With("--large-commands")! with { Revisions = 1_000_000 },
             "--large-commands" => this with { LargeCommandKeys = 200_000 },
             "--kubernetes" => this with { Kubernetes = true },
+            "--backups" => this with
+            {
+                BackupParts = BackupParts.Count > 0 ? BackupParts : Enum.GetValues<BackupPart>(),
+            },
             "--gpu-nodes" => this with { GpuNodes = true },
             "--operations" => this with { Operations = true },
             "--shadow" => this with { Shadow = true },
@@ -250,7 +273,13 @@ sealed record Options
             "--endurance" => this with { Endurance = Seconds(value) * 60 },
             "--rate" => this with { Rate = double.Parse(value, CultureInfo.InvariantCulture) },
             "--gigabytes" => this with { Gigabytes = double.Parse(value, CultureInfo.InvariantCulture) },
-            "--phases" => this with { Phases = [.. value.Split(',').Select(ParsePhase)] },
+            "--phases" => this with { Phases = Names<CapacityPhase>(name, value) },
+            "--backup-parts" => this with { BackupParts = Names<BackupPart>(name, value) },
+            "--backup-gigabytes" => this with { BackupGigabytes = double.Parse(value, CultureInfo.InvariantCulture) },
+            "--backup-factor" => this with { BackupFactor = double.Parse(value, CultureInfo.InvariantCulture) },
+            "--backup-seconds" => this with { BackupPeriod = Seconds(value) },
+            "--backup-keys" => this with { BackupKeys = int.Parse(value, CultureInfo.InvariantCulture) },
+            "--backup-nodes" => this with { BackupNodes = int.Parse(value, CultureInfo.InvariantCulture) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
             "--tenant-count" => Numbers(value) is [> Disturbances.Count and var tenants]
                 ? this with
@@ -278,10 +307,17 @@ sealed record Options
                 $"Unknown workload {workload} for --only; use any of {string.Join(", ", KnownWorkloads)}."
             );
 
-    static CapacityPhase ParsePhase(string name) =>
-        Enum.TryParse<CapacityPhase>(name, ignoreCase: true, out var phase) && Enum.IsDefined(phase)
-            ? phase
-            : throw new FormatException($"Unknown phase {name} for --phases.");
+    static T[] Names<T>(string option, string value)
+        where T : struct, Enum =>
+        [
+            .. value
+                .Split(',')
+                .Select(name =>
+                    Enum.TryParse<T>(name, ignoreCase: true, out var known) && Enum.IsDefined(known)
+                        ? known
+                        : throw new FormatException($"Unknown value {name} for {option}.")
+                ),
+        ];
 
     static string[] ParseAttacks(string value)
     {

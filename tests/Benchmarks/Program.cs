@@ -80,6 +80,8 @@ try
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
     if (options.Gigabytes > 0)
         Console.WriteLine(await CapacityBenchmark.RunAsync(options, stop.Token));
+    if (options.BackupParts.Count > 0)
+        Console.WriteLine(await BackupBenchmark.RunAsync(options, stop.Token));
 }
 catch (Exception e)
     when (e

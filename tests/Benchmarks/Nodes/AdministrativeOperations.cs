@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Google.Protobuf;
-using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
@@ -21,9 +19,9 @@ sealed class AdministrativeOperations(Target target, int pods, CancellationToken
     {
         await AddAndRemoveMemberAsync();
         if (cluster.Product == Product.Store)
-            await RestoreAsync(cluster[0].Program, ["--location", await BackUpAsync()]);
+            await RestoreAsync(["--location", await BackUpAsync()]);
         else
-            await RestoreAsync(Binaries.Etcdutl, [await SaveSnapshotAsync()]);
+            await RestoreAsync([await SaveSnapshotAsync()]);
         return string.Join(", ", durations);
     }
 
@@ -58,55 +56,21 @@ sealed class AdministrativeOperations(Target target, int pods, CancellationToken
         return path;
     }
 
-    /// <summary>Restores a single member, and measures the time until it has counted the pods.</summary>
-    async Task RestoreAsync(string program, string[] source)
+    async Task RestoreAsync(string[] source)
     {
-        var (client, peer, started) = (Ports.Allocate(), Ports.Allocate(), Stopwatch.GetTimestamp());
-        var directory = Path.Combine(cluster.DirectoryPath, "restored");
-        string[] identity =
-        [
-            $"--data-dir={directory}/data",
-            $"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
-            $"--initial-cluster=default=http://127.0.0.1:{peer}",
-        ];
-        string[] flags =
-        [
-            .. identity,
-            $"--listen-peer-urls=http://127.0.0.1:{peer}",
-            $"--listen-client-urls=http://127.0.0.1:{client}",
-            $"--advertise-client-urls=http://127.0.0.1:{client}",
-            NodesBenchmark.Quota,
-        ];
-        await using var member = new MemberProcess(cluster.Product, "default", directory, client, peer, flags)
-        {
-            Program = cluster[0].Program,
-        };
-        await RunAsync(program, ["snapshot", "restore", .. source, .. identity]);
-        member.Start();
-        await member.WaitUntilReadyAsync(stop, Timeout);
-        await RequirePodsAsync(member);
-        Record("restore", started);
-    }
-
-    async Task RequirePodsAsync(MemberProcess member)
-    {
-        var request = new RangeRequest
-        {
-            Key = ByteString.CopyFromUtf8(Dataset.Prefix),
-            RangeEnd = ByteString.CopyFromUtf8(Dataset.PrefixEnd),
-            CountOnly = true,
-        };
-        var count = (await new KV.KVClient(member.Channel).RangeAsync(request, cancellationToken: stop)).Count;
-        if (Math.Abs(count - pods) > Resource.BurstWrites)
-            throw new IOException($"The restored member has {count:N0} pods instead of about {pods:N0}.");
+        var restore = await TimedRestore.RunAsync(cluster, source, stop);
+        restore.RequirePods(pods, tolerance: Resource.BurstWrites);
+        Record("restore", restore.Time);
     }
 
     async Task RunAsync(string program, string[] arguments) =>
         (await Shell.RunAsync(program, arguments, null, Timeout, cancellationToken: stop)).Succeeded();
 
-    void Record(string operation, long started)
+    void Record(string operation, long started) => Record(operation, Stopwatch.GetElapsedTime(started));
+
+    void Record(string operation, TimeSpan duration)
     {
-        durations.Add($"{operation} {Stopwatch.GetElapsedTime(started).TotalSeconds:N0} s");
+        durations.Add($"{operation} {duration.TotalSeconds:N0} s");
         WorkloadBenchmark.Log($"{target.Contender}: {durations[^1]}");
     }
 }

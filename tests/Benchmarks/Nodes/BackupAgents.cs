@@ -7,20 +7,24 @@ namespace Benchmarks;
 /// </summary>
 sealed class BackupAgents : IAsyncDisposable
 {
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
     readonly List<MemberProcess> agents;
 
-    public BackupAgents(LoopbackCluster cluster)
+    public BackupAgents(LoopbackCluster cluster, params string[] flags)
     {
-        Location = Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "backups")).FullName;
+        Location = Directory.CreateDirectory(LocationOf(cluster)).FullName;
         agents =
         [
             .. from member in cluster.Members
             where member.IsRunning
-            select new BackupAgent(member, Location, cluster.Certificates?.EtcdctlFlags ?? []).Process,
+            select new BackupAgent(member, Location, [.. cluster.Certificates?.EtcdctlFlags ?? [], .. flags]).Process,
         ];
     }
 
     public string Location { get; }
+
+    public static string LocationOf(LoopbackCluster cluster) => Path.Combine(cluster.DirectoryPath, "backups");
 
     /// <exception cref="IOException">An agent has exited.</exception>
     public void RequireRunning()
@@ -29,32 +33,43 @@ sealed class BackupAgents : IAsyncDisposable
             throw new IOException($"An agent exited: {exited.LogTail()}");
     }
 
-    /// <summary>Waits until an agent has stored a full backup and read it back.</summary>
+    /// <summary>Waits until an agent has stored a full backup.</summary>
     /// <exception cref="IOException">The backup failed.</exception>
-    public Task WaitForFullBackupAsync(CancellationToken stop) => WaitForAsync("lastFull", stop);
+    public Task WaitForFullBackupAsync(CancellationToken stop) =>
+        WaitForAsync(status => status["lastFull"] is not null, stop);
 
     /// <summary>Waits until an agent has also restored the first full backup as a test.</summary>
     /// <exception cref="IOException">The backup failed.</exception>
-    public Task WaitForVerificationAsync(CancellationToken stop) => WaitForAsync("lastVerification", stop);
+    public Task WaitForVerificationAsync(CancellationToken stop) =>
+        WaitForAsync(status => status["lastVerification"] is not null, stop);
+
+    /// <summary>Returns the first agent whose status meets a condition.</summary>
+    /// <exception cref="IOException">The backup failed.</exception>
+    public async Task<MemberProcess> WaitForAsync(Func<JsonNode, bool> condition, CancellationToken stop)
+    {
+        await Task.WhenAll(agents.Select(agent => agent.WaitUntilListeningAsync(stop)));
+        using var http = new HttpClient();
+        for (var turn = 0; ; await Task.Delay(Interval, stop))
+        {
+            var agent = agents[turn++ % agents.Count];
+            if (condition(await StatusAsync(http, agent, stop)))
+                return agent;
+        }
+    }
+
+    /// <exception cref="IOException">A backup has failed.</exception>
+    public static async Task<JsonNode> StatusAsync(HttpClient http, MemberProcess agent, CancellationToken stop)
+    {
+        var status = JsonNode.Parse(await http.GetStringAsync($"{agent.ClientUrl}/status", stop))!;
+        return status["lastFailure"] is { } failure
+            ? throw new IOException($"The backup failed: {failure["message"]}")
+            : status;
+    }
 
     public async ValueTask DisposeAsync()
     {
         foreach (var agent in agents)
             await agent.DisposeAsync();
-    }
-
-    async Task WaitForAsync(string statusField, CancellationToken stop)
-    {
-        await Task.WhenAll(agents.Select(agent => agent.WaitUntilListeningAsync(stop)));
-        using var http = new HttpClient();
-        for (var turn = 0; ; await Task.Delay(TimeSpan.FromSeconds(1), stop))
-        {
-            var url = $"{agents[turn++ % agents.Count].ClientUrl}/status";
-            var status = JsonNode.Parse(await http.GetStringAsync(url, stop))!;
-            if (status["lastFailure"] is { } failure)
-                throw new IOException($"The backup failed: {failure["message"]}");
-            if (status[statusField] is not null)
-                return;
-        }
+        agents.Clear();
     }
 }

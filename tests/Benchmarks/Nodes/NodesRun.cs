@@ -63,7 +63,27 @@ sealed class NodesRun(
             await FillAsync(resource);
     }
 
-    public async Task<NodesResult> RunAsync()
+    public Task<NodesResult> RunAsync() =>
+        DriveAsync(async apiServer =>
+        {
+            await MeasureAsync(WarmUp, Task.CompletedTask);
+            var disturbances = DisturbAsync(apiServer);
+            background.AddRange(disturbances, Observer(stop));
+            return await MeasureAndDrainAsync(disturbances);
+        });
+
+    /// <summary>Applies the load until <paramref name="work"/> has completed.</summary>
+    public Task<T> DriveAsync<T>(Func<Task<T>> work) => DriveAsync(_ => work());
+
+    /// <summary>Returns the results since the previous call.</summary>
+    public async Task<LoadPeriod> TakePeriodAsync()
+    {
+        await Task.WhenAll(background.Where(task => task.IsFaulted));
+        return await load.Loop.InvokeAsync(() => load.TakePeriod(isLast: false));
+    }
+
+    /// <param name="work">Receives the source that stops the first API server.</param>
+    async Task<T> DriveAsync<T>(Func<CancellationTokenSource, Task<T>> work)
     {
         background.Add(
             Task.Factory.StartNew(
@@ -80,10 +100,7 @@ sealed class NodesRun(
                 await StartApiServerAsync(number, number == 0 ? restart.Token : stop);
             background.AddRange(CompactAsync(), GrantLeasesAsync());
             await load.Loop.InvokeAsync(load.Start);
-            await MeasureAsync(WarmUp, Task.CompletedTask);
-            var disturbances = DisturbAsync(restart);
-            background.AddRange(disturbances, Observer(stop));
-            return await MeasureAndDrainAsync(disturbances);
+            return await work(restart);
         }
         finally
         {

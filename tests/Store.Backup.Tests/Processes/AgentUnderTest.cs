@@ -53,9 +53,6 @@ sealed class AgentUnderTest : IAsyncDisposable
     public Task<string> GetAsync(string path, CancellationToken cancellationToken) =>
         Http.GetStringAsync(new Uri(Url + path), cancellationToken);
 
-    /// <summary>The total CPU time that the process has used.</summary>
-    public TimeSpan CpuTime => process.CpuTime;
-
     /// <summary>Returns the distinct scheduling policies of the agent's threads, such as TS or IDL.</summary>
     public async Task<IReadOnlyList<string>> GetSchedulingPoliciesAsync()
     {
