@@ -1,3 +1,4 @@
+using System.Globalization;
 using Store.Backup.Format;
 
 namespace Store.Backup.Targets;
@@ -5,10 +6,14 @@ namespace Store.Backup.Targets;
 /// <summary>Finds backups that were deleted or overwritten in a versioned bucket.</summary>
 static class HiddenBackups
 {
-    /// <summary>Bound the search to a few hundred requests.</summary>
-    const int MaxSets = 32,
-        MaxNamesPerDirectory = 20_000,
-        MaxNames = 100_000;
+    /// <summary>The number of names that one probe reads, which is about one page of versions and markers.</summary>
+    internal const int ProbeNames = 400;
+
+    const int MaxProbes = 300,
+        MaxProbesPerDirectory = 100;
+
+    /// <summary>The length of the revision with which the names of backups start.</summary>
+    const int RevisionDigits = 19;
 
     /// <summary>The time during which the first version of an object was current.</summary>
     internal readonly record struct Lifetime(bool IsManifest, DateTimeOffset From, DateTimeOffset Until);
@@ -17,28 +22,82 @@ static class HiddenBackups
     public static async Task<DateTimeOffset?> FindAsync(ObjectStoreTarget bucket, CancellationToken cancellationToken)
     {
         var hidden = new List<Lifetime>();
-        var remaining = MaxNames;
+        var probes = 0;
         var sets = await bucket.ListVersionedDirectoriesAsync("", cancellationToken);
         // Manifests go first, so that long logs cannot use up the budget before any manifest was seen.
         foreach (var directory in (string[])["backups", "log"])
         {
-            foreach (var set in sets.Take(MaxSets))
+            foreach (var set in sets.TakeWhile(_ => probes < MaxProbes))
             {
-                var objects = bucket
-                    .ListHistoriesAsync($"{set}/{directory}/", after: null, DateTimeOffset.MaxValue, cancellationToken)
-                    .Take(Math.Min(remaining, MaxNamesPerDirectory));
-                await foreach (var (name, history) in objects)
-                {
-                    remaining--;
-                    if (history.Hidden is var (from, until))
-                        hidden.Add(new(BackupName.IsOwnManifest(name), from, until));
-                }
+                var prefix = $"{set}/{directory}/";
+                await SeekEndAsync(after => ProbeAsync(prefix, after));
             }
             if (!hidden.Exists(lifetime => lifetime.IsManifest))
                 return null;
         }
         return ChooseTime(hidden);
+
+        async Task<List<string>> ProbeAsync(string prefix, string after)
+        {
+            probes++;
+            var names = new List<string>();
+            var objects = bucket.ListHistoriesAsync(
+                prefix,
+                after == "" ? null : prefix + after,
+                DateTimeOffset.MaxValue,
+                cancellationToken
+            );
+            await foreach (var (name, history) in objects.Take(ProbeNames))
+            {
+                names.Add(name[prefix.Length..]);
+                if (history.Hidden is var (from, until))
+                    hidden.Add(new(BackupName.IsOwnManifest(name), from, until));
+            }
+            return names;
+        }
     }
+
+    /// <summary>
+    /// Probes a directory until it has seen its last names, which are the newest backups. Listings only run forward,
+    /// so it leaps ahead by a number of revisions that doubles after a full probe, and halves after an empty one.
+    /// </summary>
+    /// <param name="probe">Returns up to <see cref="ProbeNames"/> file names after a name.</param>
+    internal static async Task SeekEndAsync(Func<string, Task<List<string>>> probe)
+    {
+        var names = await probe("");
+        if (names.Count < ProbeNames)
+            return;
+        var last = names[^1];
+        var leap = Math.Max(0, RevisionOf(last) - RevisionOf(names[0]) ?? 0);
+        for (var probes = 1; probes < MaxProbesPerDirectory; probes++)
+        {
+            var isLeap = leap > 0 && RevisionOf(last) < long.MaxValue - leap;
+            names = await probe(isLeap ? $"{RevisionOf(last) + leap:D19}" : last);
+            if (names.Count == ProbeNames)
+            {
+                last = names[^1];
+                leap = Math.Min(leap, long.MaxValue / 4) * 2 + 1;
+            }
+            else if (names.Count == 0 && isLeap)
+            {
+                leap /= 2;
+            }
+            else
+            {
+                return;
+            }
+        }
+    }
+
+    static long? RevisionOf(string name) =>
+        long.TryParse(
+            name.AsSpan(0, Math.Min(name.Length, RevisionDigits)),
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out var revision
+        )
+            ? revision
+            : null;
 
     /// <summary>
     /// Returns the time just after the last hidden backup was written while a hidden manifest was still current. A

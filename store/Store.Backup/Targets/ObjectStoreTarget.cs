@@ -268,7 +268,7 @@ public abstract class ObjectStoreTarget : IBackupTarget
         }
         if (filled != bytes)
             throw new IOException($"the response ended after {filled} of {bytes} bytes");
-        // Reaching the end also lets the SDK compare its checksum and reuse the connection.
+        // Reaching the end also allows the connection to be reused.
         if (await body.ReadAsync(new byte[1], timeout) > 0)
             throw new IOException($"the response is longer than {bytes} bytes");
         return content;

@@ -136,8 +136,9 @@ public sealed class S3Target : ObjectStoreTarget
             Key = key,
             VersionId = version,
         };
-        if (range is var (from, bytes))
-            request.ByteRange = new(from, from + bytes - 1);
+        // Without a range, the SDK hashes the body, which takes several times as long as receiving it. Backups have
+        // their own checksums.
+        request.ByteRange = range is var (from, bytes) ? new(from, from + bytes - 1) : new("bytes=0-");
         try
         {
             using var response = await client.GetObjectAsync(request, timeout);

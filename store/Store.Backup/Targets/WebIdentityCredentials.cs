@@ -27,6 +27,11 @@ sealed class WebIdentityCredentials(string role, string tokenFile, string sessio
             )
             : null;
 
+    /// <summary>
+    /// Lets the SDK refresh in the background well before the expiry, and keep the credentials if that fails.
+    /// </summary>
+    protected override bool UsesManagedRefreshLifecycle => true;
+
     protected override CredentialsRefreshState GenerateNewCredentials() =>
         GenerateNewCredentialsAsync().GetAwaiter().GetResult();
 

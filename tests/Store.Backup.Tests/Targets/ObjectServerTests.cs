@@ -67,6 +67,10 @@ public abstract class ObjectServerContract : TargetContract
             Enumerable.Range(0, 8).Select(i => $"many/{i}"),
             (await target.ListAsync("many/", Cancellation)).Select(stored => stored.Name).Order(StringComparer.Ordinal)
         );
+        Assert.Equal(7, (await target.ListAsync("many/", "many/0", Cancellation)).Count);
+        for (var i = 0; i < 4; i++)
+            await target.PutAsync($"other-{i}/a", new byte[1], Cancellation);
+        Assert.Equal(5, (await target.ListDirectoriesAsync("", Cancellation)).Count);
     }
 
     /// <summary>Existing objects can still be read, and they can be deleted to free space.</summary>
@@ -148,6 +152,13 @@ public sealed class S3TargetTests : ObjectServerContract
 {
     private protected override async Task<IObjectServer> StartAsync() =>
         await S3Server.StartAsync(TestContext.Current.CancellationToken);
+}
+
+[Tier2]
+public sealed class MinioTargetTests(LocalMinio minio) : ObjectServerContract
+{
+    private protected override async Task<IObjectServer> StartAsync() =>
+        await S3Server.StartAsync(await minio.UrlAsync(), TestContext.Current.CancellationToken);
 }
 
 [Tier2]

@@ -36,12 +36,26 @@ sealed class S3Server : IObjectServer
 
     public string CredentialsDirectory => credentials.FullName;
 
-    public static async Task<S3Server> StartAsync(CancellationToken cancellationToken)
+    /// <summary>Creates a bucket on Ceph.</summary>
+    public static async Task<S3Server> StartAsync(CancellationToken cancellationToken) =>
+        await StartAsync(await LocalS3.UrlAsync(), cancellationToken);
+
+    public static async Task<S3Server> StartAsync(Uri url, CancellationToken cancellationToken)
     {
-        var server = new S3Server(await LocalS3.UrlAsync());
+        var server = new S3Server(url);
         await server.client.PutBucketAsync(server.Bucket, cancellationToken);
         return server;
     }
+
+    public Task EnableVersioningAsync(CancellationToken cancellationToken) =>
+        client.PutBucketVersioningAsync(
+            new()
+            {
+                BucketName = Bucket,
+                VersioningConfig = new() { Status = VersionStatus.Enabled },
+            },
+            cancellationToken
+        );
 
     LocationOptions IObjectServer.Location(Uri? proxy) => Location(proxy);
 
@@ -81,11 +95,11 @@ sealed class S3Server : IObjectServer
 
     public async ValueTask DisposeAsync()
     {
-        for (var page = new ListObjectsV2Response { IsTruncated = true }; page.IsTruncated is true; )
+        for (var page = new ListVersionsResponse { IsTruncated = true }; page.IsTruncated is true; )
         {
-            page = await client.ListObjectsV2Async(new() { BucketName = Bucket });
-            foreach (var stored in page.S3Objects ?? [])
-                await client.DeleteObjectAsync(Bucket, stored.Key);
+            page = await client.ListVersionsAsync(Bucket);
+            foreach (var stored in page.Versions ?? [])
+                await client.DeleteObjectAsync(Bucket, stored.Key, stored.VersionId);
         }
         await client.DeleteBucketAsync(Bucket);
         client.Dispose();

@@ -48,6 +48,50 @@ public abstract class TargetContract
         });
 
     [Fact]
+    public Task A_listing_can_start_after_a_name_or_return_directories() =>
+        UsingAsync(async target =>
+        {
+            var cancellationToken = TestContext.Current.CancellationToken;
+            string[] names = ["a-b/1", "a/1/x", "a/2/x", "a/2/y", "a/3", "a0", "b/1"];
+            foreach (var name in names.Append("gone/deep/1"))
+                await target.PutAsync(name, Bytes("1"), cancellationToken);
+            await target.DeleteAsync("gone/deep/1", cancellationToken);
+            foreach (var prefix in new[] { "", "a", "a/", "a/2/", "none/" })
+            {
+                foreach (var after in new[] { "", "a", "a/2", "a/2/", "a/2/x", "a/3", "z" })
+                    Assert.Equal(
+                        names.Where(name =>
+                            name.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(name, after) > 0
+                        ),
+                        (await target.ListAsync(prefix, after, cancellationToken))
+                            .Select(stored => stored.Name)
+                            .Order(StringComparer.Ordinal)
+                    );
+            }
+            Assert.Equal(
+                ["a", "a-b", "b"],
+                (await target.ListDirectoriesAsync("", cancellationToken)).Order(StringComparer.Ordinal)
+            );
+            Assert.Equal(
+                ["1", "2"],
+                (await target.ListDirectoriesAsync("a/", cancellationToken)).Order(StringComparer.Ordinal)
+            );
+            Assert.Empty(await target.ListDirectoriesAsync("none/", cancellationToken));
+        });
+
+    [Fact]
+    public Task A_range_ends_with_the_object() =>
+        UsingAsync(async target =>
+        {
+            var cancellationToken = TestContext.Current.CancellationToken;
+            await target.PutAsync("a/b", Bytes("0123456789"), cancellationToken);
+            Assert.Equal(Bytes("234"), await target.GetAsync("a/b", from: 2, bytes: 3, cancellationToken));
+            Assert.Equal(Bytes("89"), await target.GetAsync("a/b", from: 8, bytes: 100, cancellationToken));
+            Assert.Equal(Bytes(""), await target.GetAsync("a/b", from: 20, bytes: 1, cancellationToken));
+            Assert.Null(await target.GetAsync("a/c", from: 0, bytes: 1, cancellationToken));
+        });
+
+    [Fact]
     public Task Exactly_one_of_several_concurrent_creates_of_an_object_succeeds() =>
         UsingAsync(async target =>
         {
@@ -132,6 +176,17 @@ public sealed class DirectoryTargetTests : TargetContract
                     )
                 );
             }
+        });
+
+    [Fact]
+    public Task A_range_is_read_from_a_file_that_does_not_fit_in_memory() =>
+        UsingAsync(async target =>
+        {
+            const long Offset = 3L << 30;
+            var cancellationToken = TestContext.Current.CancellationToken;
+            using (var sparse = File.OpenHandle(Path.Combine(target.Location, "a"), FileMode.Create, FileAccess.Write))
+                await RandomAccess.WriteAsync(sparse, Bytes("end"), Offset, cancellationToken);
+            Assert.Equal(Bytes("end"), await target.GetAsync("a", Offset, bytes: 10, cancellationToken));
         });
 
     [Fact]

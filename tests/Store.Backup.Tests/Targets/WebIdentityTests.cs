@@ -57,4 +57,49 @@ public sealed class WebIdentityTests
         Assert.Contains("WebIdentityToken=the-token", requestBody, StringComparison.Ordinal);
         Assert.Null(WebIdentityCredentials.FromEnvironment(_ => null));
     }
+
+    [Fact]
+    public async Task Credentials_are_replaced_in_the_background_minutes_before_they_expire()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        var mayRenew = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var expiring = Response.Replace(
+            "2099-01-01T00:00:00Z",
+            $"{DateTime.UtcNow.AddMinutes(4):s}Z",
+            StringComparison.Ordinal
+        );
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var service = builder.Build();
+        service.Run(async http =>
+        {
+            var isRotated = (await http.Request.ReadFormAsync(cancellationToken))["WebIdentityToken"] == "rotated";
+            if (isRotated)
+                await mayRenew.Task.WaitAsync(cancellationToken);
+            http.Response.ContentType = "text/xml";
+            await http.Response.WriteAsync(
+                isRotated ? Response.Replace("ASIAKEY", "ASIANEW", StringComparison.Ordinal) : expiring,
+                cancellationToken
+            );
+        });
+        await service.StartAsync(cancellationToken);
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, "first", cancellationToken);
+        using var identity = new WebIdentityCredentials(
+            "arn:aws:iam::1:role/backups",
+            file,
+            "agent",
+            new(service.Urls.First())
+        );
+        Assert.Equal("ASIAKEY", (await identity.GetCredentialsAsync()).AccessKey);
+
+        await File.WriteAllTextAsync(file, "rotated", cancellationToken);
+        Assert.Equal("ASIAKEY", (await identity.GetCredentialsAsync()).AccessKey);
+        mayRenew.SetResult();
+        await Wait.UntilAsync(
+            async () => (await identity.GetCredentialsAsync()).AccessKey == "ASIANEW",
+            TimeSpan.FromSeconds(30)
+        );
+        File.Delete(file);
+    }
 }

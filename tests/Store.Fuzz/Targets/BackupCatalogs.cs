@@ -113,10 +113,15 @@ sealed class BackupCatalogs : Parser
             CancellationToken cancellationToken
         )
         {
-            var listed = new ObjectListing("memory", root: "", requestedPrefix: "");
-            foreach (var (name, content) in Objects)
-                listed.Add(name, content?.Length ?? 0, DateTimeOffset.UnixEpoch);
-            return Task.FromResult(listed.All);
+            var objects = Objects.Select(stored => new Backup.Targets.StoredObject(
+                stored.Key,
+                stored.Value?.Length ?? 0,
+                DateTimeOffset.UnixEpoch
+            ));
+            var listing = new ObjectListing("memory", root: "", new ListingQuery(Prefix: ""));
+            return Task.FromResult(
+                listing.Accept(new ListingPage<Backup.Targets.StoredObject>([.. objects], [], Next: null)).Entries
+            );
         }
 
         public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken) =>
