@@ -37,7 +37,8 @@ static class ShadowCommand
             "StoreCluster's drop-in image, named REPOSITORY/etcd:TAG (required)."
         ),
         Location = Vocabulary.Location(
-            "Backup target outside the cluster: an existing directory, s3://BUCKET/PREFIX or azblob://CONTAINER/PREFIX."
+            "Backup target outside the cluster: an existing directory, s3://BUCKET/PREFIX, azblob://CONTAINER/PREFIX"
+                + " or gs://BUCKET/PREFIX."
         ),
         Key = Value(
             "--encryption-key-file",

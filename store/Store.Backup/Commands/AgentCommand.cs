@@ -32,8 +32,8 @@ public static class AgentCommand
     );
 
     static readonly Option<string> Location = Vocabulary.Location(
-            "Backup target (required): a directory on a separate volume, s3://BUCKET/PREFIX or"
-                + " azblob://CONTAINER/PREFIX."
+            "Backup target (required): a directory on a separate volume, s3://BUCKET/PREFIX,"
+                + " azblob://CONTAINER/PREFIX or gs://BUCKET/PREFIX."
         ),
         EncryptionKey = Value(
             "--encryption-key-file",

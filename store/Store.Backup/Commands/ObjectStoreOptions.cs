@@ -7,7 +7,7 @@ using static Store.Cli.Options.Vocabulary;
 
 namespace Store.Backup.Commands;
 
-/// <summary>Defines the options for accessing a backup target in S3 or Azure Blob Storage.</summary>
+/// <summary>Defines the options for accessing a backup target in S3, Azure Blob Storage or GCS.</summary>
 public static class ObjectStoreOptions
 {
     static readonly Option<string> S3Credentials = Value(
@@ -33,14 +33,27 @@ public static class ObjectStoreOptions
             "DIR",
             "Directory that contains a file named connection-string, account-key or sas-token, and optionally"
                 + " account-name. Defaults to the environment variables AZURE_STORAGE_CONNECTION_STRING,"
-                + " AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN and AZURE_STORAGE_ACCOUNT."
+                + " AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN and AZURE_STORAGE_ACCOUNT. If there is no key or"
+                + " signature, a workload identity or managed identity is used."
+        ),
+        GcsEndpoint = Value(
+            "--gcs-endpoint",
+            "URL",
+            "Google Cloud Storage endpoint. Defaults to `https://storage.googleapis.com`."
+        ),
+        GcsCredentials = Value(
+            "--gcs-credentials-dir",
+            "DIR",
+            "Directory that contains the file credentials.json: a service account key or an external account"
+                + " configuration. Defaults to Application Default Credentials, such as GKE workload identity."
         );
 
     static readonly Option[] S3Options =
         [S3Endpoint, S3Region, S3PathStyle, S3Credentials, S3CAFile, S3Encryption, S3EncryptionKey],
-        AzureOptions = [AzureAccount, AzureEndpoint, AzureCredentials];
+        AzureOptions = [AzureAccount, AzureEndpoint, AzureCredentials],
+        GcsOptions = [GcsEndpoint, GcsCredentials];
 
-    public static readonly IReadOnlyList<Option> All = [.. S3Options, .. AzureOptions];
+    public static readonly IReadOnlyList<Option> All = [.. S3Options, .. AzureOptions, .. GcsOptions];
 
     /// <summary>Selects a past state of a versioned bucket. Only commands that never write may offer it.</summary>
     public static readonly Option<string> AsOf = Value(
@@ -116,6 +129,7 @@ public static class ObjectStoreOptions
         var location = Parse(source, text);
         Reject(location is LocationOptions.S3 ? [] : S3Options, "s3://BUCKET/PREFIX");
         Reject(location is LocationOptions.Azure ? [] : AzureOptions, "azblob://CONTAINER/PREFIX");
+        Reject(location is LocationOptions.Gcs ? [] : GcsOptions, "gs://BUCKET/PREFIX");
         if (location is LocationOptions.Server server)
             location = server with { FlagPrefix = flags.Prefix };
         return location switch
@@ -134,6 +148,11 @@ public static class ObjectStoreOptions
                 Account = flags.GetValue(AzureAccount),
                 Endpoint = flags.GetUrl(AzureEndpoint),
                 CredentialsDirectory = flags.GetValue(AzureCredentials),
+            },
+            LocationOptions.Gcs bucket => bucket with
+            {
+                Endpoint = flags.GetUrl(GcsEndpoint),
+                CredentialsDirectory = flags.GetValue(GcsCredentials),
             },
             var other => other,
         };

@@ -18,8 +18,8 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
     public static readonly Argument<string?> Source = new("FILE")
     {
         Description =
-            "Snapshot saved with `etcdctl snapshot save`: a path, an HTTP(S) URL, s3://BUCKET/FILE or"
-            + " azblob://CONTAINER/FILE.",
+            "Snapshot saved with `etcdctl snapshot save`: a path, an HTTP(S) URL, s3://BUCKET/FILE,"
+            + " azblob://CONTAINER/FILE or gs://BUCKET/FILE.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 

@@ -9,7 +9,13 @@ namespace Store.Backup.Targets;
 /// Provides a container client with the current credentials. The credentials are reread for every request, so rotating
 /// them requires no restart.
 /// </summary>
-sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
+/// <param name="metadata">The client for the server that issues the tokens of a managed identity.</param>
+sealed class AzureClientCache(
+    LocationOptions.Azure options,
+    Func<string, string?> variable,
+    HttpClient http,
+    HttpClient metadata
+)
 {
     readonly Lock gate = new();
     (Credentials Of, BlobContainerClient Client)? last;
@@ -37,9 +43,9 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
 
     BlobContainerClient Open(Credentials credentials)
     {
-        // Emulators and the sovereign Azure clouds also support this service version. SDK retries are disabled because
+        // This is the oldest service version that can start a listing at a name. SDK retries are disabled because
         // RequestRetrier retries each request together with reading its response body.
-        var client = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2023_11_03)
+        var client = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2026_02_06)
         {
             Retry = { MaxRetries = 0, NetworkTimeout = options.RequestTimeout },
             Transport = new HttpClientTransport(http),
@@ -50,8 +56,8 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
             {
                 { ConnectionString: not null } when options is { Endpoint: not null } or { Account: not null } =>
                     throw Misconfigured(
-                        "a connection string already specifies the account and the endpoint; omit --azure-account and"
-                            + " --azure-endpoint"
+                        "a connection string already specifies the account and the endpoint; omit"
+                            + $" {AccountFlag} and {options.FlagPrefix}azure-endpoint"
                     ),
                 { ConnectionString: { } text } => new(text, options.Container, client),
                 { AccountKey: not null, AccountName: { } account }
@@ -67,7 +73,7 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
                     client
                 ),
                 { AccountKey: not null } => throw Misconfigured(
-                    "an account key requires the account name; specify --azure-account"
+                    $"an account key requires the account name; specify {AccountFlag}"
                 ),
                 { SasToken: not null }
                     when options is { CredentialsDirectory: not null, Endpoint: { } endpoint }
@@ -82,16 +88,20 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
                     client
                 ),
                 { SasToken: not null } => throw Misconfigured(
-                    "a shared access signature requires the account name; specify --azure-account"
+                    $"a shared access signature requires the account name; specify {AccountFlag}"
                 ),
-                _ => throw Misconfigured(
-                    $"no Azure credentials found; provide {SourceOf("connection-string")}, {SourceOf("account-key")} or"
-                        + $" {SourceOf("sas-token")}"
-                        + (
-                            options.CredentialsDirectory is null
-                                ? ", or specify a directory of credential files with --azure-credentials-dir"
-                                : ""
-                        )
+                // An empty directory is a missing Secret, not a request for the machine's identity.
+                _ when options.CredentialsDirectory is not null && Read("account-name") is null => throw NoCredentials(
+                    $"omit {options.FlagPrefix}azure-credentials-dir"
+                ),
+                _ when options.Endpoint is { } endpoint && !IsAzureEndpoint(endpoint) => throw NoCredentials(
+                    $"specify an Azure endpoint instead of {endpoint.Scheme}://{endpoint.Host}"
+                ),
+                { AccountName: null } when options.Endpoint is null => throw NoCredentials($"specify {AccountFlag}"),
+                _ => new(
+                    UriOf(credentials.AccountName),
+                    AzureIdentity.FromEnvironment(variable, http, metadata),
+                    client
                 ),
             };
         }
@@ -126,8 +136,13 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
         ".blob.storage.azure.net",
     ];
 
+    string AccountFlag => $"{options.FlagPrefix}azure-account";
+
     Uri UriOf(string? account)
     {
+        // Other characters could end the host name, and so direct the credentials to any server.
+        if (options.Endpoint is null && !account!.All(char.IsAsciiLetterOrDigit))
+            throw Misconfigured("an Azure storage account name may contain only letters and digits");
         var service = options.Endpoint?.ToString().TrimEnd('/') ?? $"https://{account}.blob.core.windows.net";
         return new($"{service}/{options.Container}");
     }
@@ -138,7 +153,7 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
     string? Read(string name)
     {
         if (options.CredentialsDirectory is null)
-            return Environment.GetEnvironmentVariable(VariableOf(name)) is { Length: > 0 } value ? value : null;
+            return variable(VariableOf(name)) is { Length: > 0 } value ? value : null;
         var path = Path.Combine(options.CredentialsDirectory, name);
         try
         {
@@ -163,6 +178,18 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
 
     string SourceOf(string name) =>
         options.CredentialsDirectory is { } directory ? Path.Combine(directory, name) : VariableOf(name);
+
+    BackupException NoCredentials(string toUseIdentity) =>
+        Misconfigured(
+            $"no Azure credentials found; provide {SourceOf("connection-string")}, {SourceOf("account-key")} or"
+                + $" {SourceOf("sas-token")}"
+                + (
+                    options.CredentialsDirectory is null
+                        ? $", or specify {options.FlagPrefix}azure-credentials-dir"
+                        : ""
+                )
+                + $"; to use a workload identity or managed identity, {toUseIdentity}"
+        );
 
     static BackupException Misconfigured(string message, Exception? inner = null) =>
         new(BackupFailure.Misconfigured, message, inner);

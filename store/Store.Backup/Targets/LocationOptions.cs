@@ -73,13 +73,17 @@ public closed record LocationOptions
     /// <summary>
     /// The settings for an Azure Blob Storage container. An endpoint is needed only for emulators and other Azure
     /// clouds. It defaults to https://ACCOUNT.blob.core.windows.net or the endpoint in the connection string. The
-    /// credential files are connection-string, account-key or sas-token, and optionally account-name.
+    /// credential files are connection-string, account-key or sas-token, and optionally account-name. Without any of
+    /// the first three, a workload identity or managed identity is used.
     /// </summary>
     public sealed record Azure(string Container, string Prefix) : Server(Prefix)
     {
         /// <summary>The storage account name, or <c>null</c> if the credentials specify it.</summary>
         public string? Account { get; init; }
     }
+
+    /// <summary>The settings for a Google Cloud Storage bucket. The credential file is credentials.json.</summary>
+    public sealed record Gcs(string Bucket, string Prefix) : Server(Prefix);
 
     /// <summary>Creates the backup target.</summary>
     /// <exception cref="BackupException">The settings are inconsistent.</exception>
@@ -93,11 +97,12 @@ public closed record LocationOptions
             LocalDirectory(var path) => new DirectoryTarget(path),
             S3 bucket => new S3Target(bucket),
             Azure container => new AzureTarget(container),
+            Gcs bucket => new GcsTarget(bucket),
         };
 
     /// <summary>Parses a backup location.</summary>
     /// <param name="location">
-    /// "s3://bucket/prefix", "azblob://container/prefix", "file:///backups" or a directory path.
+    /// "s3://bucket/prefix", "azblob://container/prefix", "gs://bucket/prefix", "file:///backups" or a directory path.
     /// </param>
     public static LocationOptions Parse(string location)
     {
@@ -113,6 +118,7 @@ public closed record LocationOptions
                 uri.Host,
                 uri.AbsolutePath.Trim('/')
             ),
+            "gs" when uri.Host.Length > 0 && uri.Query.Length == 0 => new Gcs(uri.Host, uri.AbsolutePath.Trim('/')),
             _ => throw InvalidLocation(location),
         };
     }
@@ -120,7 +126,7 @@ public closed record LocationOptions
     static BackupException InvalidLocation(string location) =>
         new(
             BackupFailure.Misconfigured,
-            $"invalid backup location '{location}'; specify a directory path, s3://BUCKET/PREFIX or"
-                + $" azblob://CONTAINER/PREFIX"
+            $"invalid backup location '{location}'; specify a directory path, s3://BUCKET/PREFIX,"
+                + $" azblob://CONTAINER/PREFIX or gs://BUCKET/PREFIX"
         );
 }

@@ -167,3 +167,9 @@ public sealed class AzureAgentTests(Azurite azurite) : ObjectServerAgentContract
     private protected override async Task<IObjectServer> StartAsync() =>
         await AzureServer.StartAsync(azurite, TestContext.Current.CancellationToken);
 }
+
+[Tier2]
+public sealed class GcsAgentTests : ObjectServerAgentContract
+{
+    private protected override async Task<IObjectServer> StartAsync() => await GcsServer.StartAsync();
+}
