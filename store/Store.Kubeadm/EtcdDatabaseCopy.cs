@@ -91,16 +91,13 @@ sealed class EtcdDatabaseCopy : IDisposable
     async Task<CopyHeader> DownloadAsync(CancellationToken cancellation)
     {
         using var stream = await member.CopyAsync(
-            after: Revision,
-            full: copied is null,
-            withHash: false,
-            rateLimit: 0,
+            new() { AfterRevision = Revision, Full = copied is null },
             cancellation
         );
         if (stream is null || copied is not null && stream.Header.AfterChecksum != copied.Checksum)
             throw new MigrationException($"the member no longer has the changes since revision {Revision}");
         await using var file = PrivateFile.Create(download, BufferBytes);
-        await foreach (var blob in stream.ReadAsync(cancellation))
+        await foreach (var (_, blob) in stream.Content)
             await file.WriteAsync(blob, cancellation);
         return stream.Header;
     }

@@ -39,6 +39,9 @@ sealed class BackedUpMachine : IDisposable
     /// </summary>
     public Machine Machine { get; init; } = new(new() { EventTailBytes = 2_000 });
 
+    /// <summary>The feature level of the next backups.</summary>
+    public uint FeatureLevel { get; set; } = Protocol.FeatureLevels.Newest;
+
     public ScratchSpace Scratch { get; }
 
     public IBackupTarget Target { get; private set; }
@@ -74,7 +77,7 @@ sealed class BackedUpMachine : IDisposable
         Target = target;
         key = keys is null ? null : BackupKey.TryParse(keys.AgentFile, Clock);
         Catalog = new(target, key);
-        Writer = new(target, Catalog, key, Scratch);
+        Writer = new(target, Catalog, key);
     }
 
     /// <summary>Takes an incremental backup, or a full backup if no existing chain can be continued.</summary>
@@ -106,11 +109,13 @@ sealed class BackedUpMachine : IDisposable
     async Task<Manifest> TakeAsync(Manifest? after, bool withHash, CancellationToken cancellationToken)
     {
         using var view = Machine.View.Pin();
-        using var image = new SnapshotImage(EtcdBackend.Buckets(view, new(after?.To ?? 0)), cancellationToken);
+        var buckets = EtcdBackend.Buckets(view, new(after?.To ?? 0));
+        var isStreamed = FeatureLevel >= Protocol.FeatureLevels.StreamedBackups;
+        using var image = isStreamed ? null : new SnapshotImage(buckets, cancellationToken);
         Advance(TimeSpan.FromSeconds(2));
         var draft = new Manifest
         {
-            FeatureLevel = Protocol.FeatureLevels.Newest,
+            FeatureLevel = FeatureLevel,
             Id = BackupName.NewId(Now, ids++),
             History = "history",
             Kind = after is null ? BackupKind.Full : BackupKind.Incremental,
@@ -124,11 +129,18 @@ sealed class BackedUpMachine : IDisposable
             RevisionChecksum = view.RevisionChecksum(view.View.Revision),
             KvHash = withHash ? view.HashKv() : null,
             Points = [new(view.View.Revision.Value, Now)],
-            PlainBytes = image.Bytes,
+            PlainBytes = image?.Bytes ?? 0,
             Parts = [],
             Version = "test",
         };
-        return await Writer.WriteAsync(draft, image.ReadAsync(), TokenBucket.Unlimited, cancellationToken);
+        if (isStreamed && after is not null)
+            draft = draft with
+            {
+                FromIndex = after.AppliedIndex,
+                Placement = draft.Position > after.Position && !after.IsFull ? Placement.Slot : Placement.Log,
+            };
+        var content = image?.Read().Select(piece => new BucketChunk("", piece)) ?? BucketChunk.Encode(buckets);
+        return (await Writer.WriteAsync(draft, content.ToAsyncEnumerable(), TokenBucket.Unlimited, cancellationToken))!;
     }
 
     /// <summary>
@@ -137,26 +149,25 @@ sealed class BackedUpMachine : IDisposable
     public async Task<bool> MergeAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(Target, key);
-        if (
-            MergePolicy.Next(
-                (await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups,
-                reader.CanDecrypt,
-                MaxRewriteBytes
-            )
-            is not { } run
-        )
+        var backups = (await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups;
+        var run = MergePolicy.Next(backups, reader.CanDecrypt, MaxRewriteBytes)
+            ?? LogMergePolicy.Next(backups, Now, backup =>
+                reader.CanDecrypt(backup) && MaxRewriteBytes == MergePolicy.MaxRewriteBytes
+            );
+        if (run is null)
             return false;
         await MergeAsync(run, cancellationToken);
         return true;
     }
 
-    public Task<Manifest> MergeAsync(MergeBatch run, CancellationToken cancellationToken) =>
-        new BackupMerger(Catalog, new(Target, key), Writer, Scratch, "test").RunAsync(
-            run,
-            BackupName.NewId(Now, ids++),
-            TokenBucket.Unlimited,
-            cancellationToken
-        );
+    public async Task<Manifest> MergeAsync(MergeBatch run, CancellationToken cancellationToken)
+    {
+        var merger = new BackupMerger(new(Target, key), Writer, Scratch, "test");
+        var merged = await merger.RunAsync(run, BackupName.NewId(Now, ids++), TokenBucket.Unlimited, cancellationToken);
+        foreach (var source in run.Incrementals)
+            await Catalog.RemoveAsync(source, cancellationToken);
+        return merged;
+    }
 
     /// <summary>
     /// Restores the state as a new process would, using only the backup target and the owner's key. The revision is not
@@ -167,11 +178,13 @@ sealed class BackedUpMachine : IDisposable
 
     public async Task<Machine> RestoreAsync(RecoveryTarget target, BackupKey? key, CancellationToken cancellationToken)
     {
-        var plan = RecoveryPlanner.Find(
-            await new BackupCatalog(Target, key).ReadAsync("", cancellationToken),
-            null,
-            target
+        var catalog = new BackupCatalog(Target, key);
+        var content = await catalog.ExpandAsync(
+            await catalog.ReadAsync("", cancellationToken),
+            target,
+            cancellationToken
         );
+        var plan = RecoveryPlanner.Find(content, null, target);
         using var unpacked = await UnpackedBackups.OpenAsync(plan, new(Target, key), Scratch, cancellationToken);
         var engine = new MemoryEngine();
         var backend = unpacked.Backend;

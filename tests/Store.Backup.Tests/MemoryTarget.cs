@@ -8,6 +8,8 @@ namespace Store.Backup.Tests;
 /// </summary>
 sealed class MemoryTarget : IBackupTarget
 {
+    int operations;
+
     public MemoryTarget(MemoryTarget? copied = null) => Objects = new(copied?.Objects ?? [], StringComparer.Ordinal);
 
     public ConcurrentDictionary<string, byte[]> Objects { get; }
@@ -17,7 +19,7 @@ sealed class MemoryTarget : IBackupTarget
 
     public string Location => "memory";
 
-    public int Operations { get; private set; }
+    public int Operations => operations;
 
     /// <summary>
     /// The 1-based number of the operation at which the process crashes, or <c>null</c> for no crash.
@@ -67,10 +69,10 @@ sealed class MemoryTarget : IBackupTarget
 
     Task<T> Run<T>(Func<T> operation)
     {
-        Operations++;
-        if (Operations < CrashesAt || CrashesAt is null)
+        var number = Interlocked.Increment(ref operations);
+        if (number < CrashesAt || CrashesAt is null)
             return Task.FromResult(operation());
-        if (Operations == CrashesAt && CrashesAfter)
+        if (number == CrashesAt && CrashesAfter)
             operation();
         return Task.FromException<T>(new SimulatedCrashException());
     }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Store.Api.Maintenance;
 using Store.Node.Loop;
 using Store.Node.Versioning;
+using Store.Protocol;
 using Store.Protocol.Backup;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
@@ -21,6 +22,11 @@ namespace Store.Api.Backups;
 /// <summary>Implements the gRPC service that the backup agent calls (storecluster.backup.Backup).</summary>
 public sealed class BackupService(INode node, MemberIdentity identity, FlowController flow, TimeProvider time)
 {
+    /// <summary>
+    /// The time that the agent has for each chunk, in client timeouts. It allows it to retry an upload.
+    /// </summary>
+    const int StallTimeouts = 3;
+
     /// <summary>
     /// Streams a linearizable snapshot to the backup agent, omitting the rows that the agent already has.
     /// </summary>
@@ -47,9 +53,13 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         if (error != StoreError.None && !request.Full)
             throw StatusMapping.ToException(error);
         var buckets = EtcdBackend.Buckets(view, request.Full ? Revision.None : after);
-        using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
+        var priority = new ClientPriority(request.Full ? Activity : static () => 0, time);
+        using var layout =
+            !request.PrefersPairs || view.View.Cluster.FeatureLevel < FeatureLevels.StreamedBackups
+                ? await MeasureAsync(buckets, request.BytesPerSecond, priority, call.Aborted)
+                : null;
         var head = CreateHeader(view, now);
-        head.SizeBytes = layout.SizeBytes + SnapshotService.HashBytes;
+        head.SizeBytes = layout?.SizeBytes + SnapshotService.HashBytes ?? 0;
         if (view.View.Replication.Cluster is { Link.Stage: Protocol.Replication.LinkStage.Following } link)
             head.LagMs = link.LagMs(now.TimeMs);
         if (request.WithHash)
@@ -61,10 +71,30 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         if (error == StoreError.None && after.Value > 0)
             head.EarlierPoints.Add(EarlierPoints.Select(view.TimedRevisions(oldest), now).Select(PointOf));
         await call.Stream.WriteAsync(new CopyResponse { Header = head }, call.Aborted);
-        await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
-            flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(blob), call.Aborted))
-        );
+        // The scan must not start on the thread of the connection or of the replica.
+        await Task.Yield();
+        if (layout is not null)
+            await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
+                SendAsync(new("", blob), priority, call)
+            );
+        else
+            foreach (var chunk in BucketChunk.Encode(buckets))
+                await SendAsync(chunk, priority, call);
     }
+
+    /// <summary>
+    /// Sends a chunk without copying it. The agent reads only as fast as its target accepts the data, so the timeout
+    /// bounds how long a stalled target keeps the view pinned.
+    /// </summary>
+    async Task SendAsync(BucketChunk chunk, ClientPriority priority, RpcCall call)
+    {
+        var response = new CopyResponse { Bucket = chunk.Bucket, Blob = UnsafeByteOperations.UnsafeWrap(chunk.Bytes) };
+        var timeout = flow.SendTimeout with { Time = flow.SendTimeout.Time * StallTimeouts };
+        await timeout.SendAsync(call.Stream!.WriteAsync(response, call.Aborted));
+        await Task.Delay(priority.NextPause(), time, call.Aborted);
+    }
+
+    long Activity() => (long)node.View.Applied.Value + flow.Scheduler.Seats.Released;
 
     async Task<CopyHeader> ChecksumAsync(CopyRequest request, RpcCall call)
     {
@@ -75,6 +105,11 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             throw StatusMapping.ToException(error);
         var head = CreateHeader(view, Now(view));
         head.AfterChecksum = ChecksumOf(view, after);
+        if (request.WithHash)
+        {
+            using var permit = await call.AcquireAsync(flow.Snapshots);
+            head.KvHash = await Task.Run(view.HashKv, call.Aborted);
+        }
         return head;
     }
 
@@ -93,6 +128,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
                     Incarnation = node.View.Cluster.Incarnation,
                     Origin = OriginOf(node.View),
                     Recoveries = RecoveriesOf(node.View),
+                    FeatureLevel = node.View.Cluster.FeatureLevel,
                 }
             )
         );
@@ -124,43 +160,28 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             : null;
 
     /// <summary>
-    /// Scans all rows to compute the snapshot layout. A throttled scan sleeps, so it runs on a dedicated thread.
+    /// Scans all rows to compute the layout of a file in etcd's format. The scan sleeps, so it has its own thread.
     /// </summary>
     Task<BoltLayout> MeasureAsync(
         IReadOnlyList<BackendBucket> buckets,
         long bytesPerSecond,
-        CancellationToken cancellationToken
-    ) =>
-        bytesPerSecond <= 0
-            ? Task.Run(() => BoltImage.Measure(buckets, cancellationToken, flow.SnapshotBufferBytes), cancellationToken)
-            : Task.Factory.StartNew(
-                () =>
-                    BoltImage.Measure(
-                        Throttle(buckets, bytesPerSecond, cancellationToken),
-                        cancellationToken,
-                        flow.SnapshotBufferBytes
-                    ),
-                cancellationToken,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
-
-    /// <summary>
-    /// Applies a rate limit to a scan. At full speed, a scan would occupy a CPU and trigger a garbage collection every
-    /// few milliseconds.
-    /// </summary>
-    BackendBucket[] Throttle(
-        IReadOnlyList<BackendBucket> buckets,
-        long bytesPerSecond,
+        ClientPriority priority,
         CancellationToken cancellationToken
     )
     {
-        var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromMilliseconds(20), time);
-        return [.. buckets.Select(bucket => bucket with { Pairs = bucket.Pairs.Select(ThrottlePair) })];
+        var throttle = TokenBucket.ForBytes(Math.Max(0, bytesPerSecond), burst: TimeSpan.FromMilliseconds(20), time);
+        BackendBucket[] paced = [.. buckets.Select(bucket => bucket with { Pairs = bucket.Pairs.Select(Pace) })];
+        return Task.Factory.StartNew(
+            () => BoltImage.Measure(paced, cancellationToken, flow.SnapshotBufferBytes),
+            cancellationToken,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
-        BackendPair ThrottlePair(BackendPair pair)
+        BackendPair Pace(BackendPair pair)
         {
-            throttle.Wait(pair.Key.Length + pair.Value.Length, cancellationToken);
+            var pause = throttle.Reserve(pair.Key.Length + pair.Value.Length) + priority.NextPause();
+            Task.Delay(pause, time, cancellationToken).GetAwaiter().GetResult();
             return pair;
         }
     }
@@ -209,10 +230,4 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             FeatureLevel = view.Cluster.FeatureLevel,
         };
     }
-
-    /// <summary>
-    /// Wraps a blob in a response without copying it. This is safe because the blob's memory is reused only after the
-    /// response has been sent.
-    /// </summary>
-    static CopyResponse Response(ReadOnlyMemory<byte> blob) => new() { Blob = UnsafeByteOperations.UnsafeWrap(blob) };
 }

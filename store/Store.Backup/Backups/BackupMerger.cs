@@ -2,24 +2,18 @@ using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Restore;
 using Store.Backup.Scratch;
+using Store.State.EtcdFormat;
 using Store.Telemetry.Throttling;
 
 namespace Store.Backup.Backups;
 
 /// <summary>
-/// Merges incremental backups. The merged backup is published before the originals are removed, so a restore is
-/// possible at any time during the merge. It keeps every recovery point and every state of the originals.
+/// Merges incremental backups into one that has every recovery point and every state of the originals. Reading them
+/// also verifies them. The caller removes them afterwards, so a restore is possible at any time.
 /// </summary>
-sealed class BackupMerger(
-    BackupCatalog catalog,
-    BackupReader reader,
-    BackupWriter writer,
-    ScratchSpace scratch,
-    string version
-)
+sealed class BackupMerger(BackupReader reader, BackupWriter writer, ScratchSpace scratch, string version)
 {
-    /// <summary>Merges a batch of incremental backups and removes the originals.</summary>
-    /// <param name="run">A batch returned by <see cref="MergePolicy.Next"/>.</param>
+    /// <summary>Publishes the merged backup.</summary>
     public async Task<Manifest> RunAsync(
         MergeBatch run,
         string id,
@@ -28,25 +22,23 @@ sealed class BackupMerger(
     )
     {
         var incrementals = run.Incrementals;
-        var last = run.Incrementals[^1];
+        var last = incrementals[^1];
         var draft = last with
         {
             Id = id,
             From = incrementals[0].From,
+            FromIndex = incrementals[0].FromIndex,
             Points = MergePolicy.Points(incrementals),
-            Level = last.Level + 1,
-            PlainBytes = run.PlainBytes,
+            Level = last.IsStreamed ? (run.Placement == Placement.Log ? 1 : 2) : last.Level + 1,
+            Placement = run.Placement,
             Version = version,
         };
-        var merged = run.Merged
+        return run.Merged
             ?? (
                 run.IsRewritten
                     ? await RewriteAsync(incrementals, draft, throttle, cancellationToken)
                     : await writer.PackAsync(draft, incrementals, throttle, cancellationToken)
             );
-        foreach (var incremental in incrementals)
-            await catalog.RemoveAsync(incremental, cancellationToken);
-        return merged;
     }
 
     async Task<Manifest> RewriteAsync(
@@ -62,18 +54,19 @@ sealed class BackupMerger(
             scratch,
             cancellationToken
         );
-        using var image = await Task.Run(
-            () => new SnapshotImage(unpacked.Merge(), cancellationToken),
-            cancellationToken
-        );
-        return await writer.WriteAsync(
-            draft with
-            {
-                PlainBytes = image.Bytes,
-            },
-            image.ReadAsync(),
-            throttle,
-            cancellationToken
-        );
+        var buckets = await Task.Run(unpacked.Merge, cancellationToken);
+        using var image = draft.IsStreamed ? null : new SnapshotImage(buckets, cancellationToken);
+        var content = image?.Read().Select(piece => new BucketChunk("", piece)) ?? BucketChunk.Encode(buckets);
+        return (
+            await writer.WriteAsync(
+                draft with
+                {
+                    PlainBytes = image?.Bytes ?? 0,
+                },
+                content.ToAsyncEnumerable(),
+                throttle,
+                cancellationToken
+            )
+        )!;
     }
 }

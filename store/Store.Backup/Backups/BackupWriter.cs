@@ -1,52 +1,52 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Restore;
-using Store.Backup.Scratch;
 using Store.Backup.Targets;
-using Store.Storage;
-using Store.Storage.Import;
+using Store.State.EtcdFormat;
 using Store.Telemetry.Throttling;
 
 namespace Store.Backup.Backups;
 
 /// <summary>
-/// Stores a backup. The writer uploads the content in parts, reads the parts back to verify them, and then publishes
-/// the manifest. An interruption before the manifest is published leaves only orphaned objects.
+/// Stores a backup in one pass, and then publishes its manifest. An interruption before that leaves only orphaned
+/// objects.
 /// </summary>
-/// <param name="scratch">Scratch space for the content that is read back and verified.</param>
-public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, BackupKey? key, ScratchSpace scratch)
+public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, BackupKey? key)
 {
-    /// <summary>Uploads, verifies and publishes a backup.</summary>
-    /// <param name="draft">A manifest without parts that specifies the expected length of the content.</param>
-    /// <returns>The published manifest.</returns>
-    public async Task<Manifest> WriteAsync(
+    /// <summary>Encodes, uploads and publishes a backup.</summary>
+    /// <param name="draft">
+    /// A manifest without parts. At feature level 1, it has the expected length of the content.
+    /// </param>
+    /// <param name="content">The buckets. At feature level 1, the chunks are pieces of a file in etcd's format.</param>
+    /// <returns>The published manifest, or <c>null</c> if another agent has taken its slot.</returns>
+    public async Task<Manifest?> WriteAsync(
         Manifest draft,
-        IAsyncEnumerable<ReadOnlyMemory<byte>> content,
+        IAsyncEnumerable<BucketChunk> content,
         TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
         var dataKey = key?.DataKeys.ForWriting();
-        var manifest = draft with
-        {
-            Parts = await StoreAsync(draft, dataKey, content, throttle, cancellationToken),
-            Packed = null,
-            KeyId = key?.Id,
-            DataKeys = dataKey?.Wrapped is { } wrapped ? [wrapped] : null,
-        };
-        await VerifyAsync(manifest, dataKey, throttle, cancellationToken);
-        await catalog.PublishAsync(manifest, cancellationToken);
+        var published = await PublishAsync(
+            draft with
+            {
+                Packed = null,
+                KeyId = key?.Id,
+                DataKeys = dataKey?.Wrapped is { } wrapped ? [wrapped] : null,
+            },
+            parts =>
+                draft.IsStreamed
+                    ? WriteBlocksAsync(new(draft, dataKey, parts), content, throttle, cancellationToken)
+                    : WriteFileAsync(draft, dataKey, parts, content, throttle, cancellationToken),
+            cancellationToken
+        );
         if (dataKey is not null)
             key!.DataKeys.Cache(dataKey);
-        return manifest;
+        return published;
     }
 
-    /// <summary>
-    /// Concatenates incremental backups into one backup by copying their parts unchanged. The parts were fully verified
-    /// when they were created, so comparing their SHA-256 hashes is sufficient.
-    /// </summary>
+    /// <summary>Concatenates incremental backups into one by copying their parts, which needs no decryption.</summary>
     /// <param name="draft">A manifest without parts.</param>
     public async Task<Manifest> PackAsync(
         Manifest draft,
@@ -56,66 +56,111 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
     )
     {
         var reader = new BackupReader(target, key) { DamageCatalog = catalog };
-        var parts = ImmutableArray.CreateBuilder<Part>();
         var contents = ImmutableArray.CreateBuilder<BackupContent>();
+        var count = 0;
         foreach (var incremental in incrementals)
         {
             contents.AddRange(
                 BackupStates
                     .Contents(incremental)
-                    .Select(content => content with { FirstPart = parts.Count + content.FirstPart })
+                    .Select(content => content with { FirstPart = count + content.FirstPart })
             );
-            for (var number = 0; number < incremental.Parts.Length; number++)
-            {
-                var stored = await reader.GetAsync(incremental, number, cancellationToken);
-                await target.PutAsync(
-                    BackupName.ForPart(draft.DirectoryPath, draft.Id, parts.Count),
-                    stored,
-                    cancellationToken
-                );
-                parts.Add(incremental.Parts[number]);
-                await throttle.WaitAsync(stored.Length, cancellationToken);
-            }
+            count += incremental.Parts.Length;
         }
-
         var dataKeys = incrementals
             .SelectMany(incremental => incremental.DataKeys ?? [])
             .DistinctBy(each => each.Id)
             .ToImmutableArray();
-        var manifest = draft with
+        var packed = draft with
         {
-            Parts = parts.ToImmutable(),
             Packed = contents.ToImmutable(),
             KeyId = incrementals.Select(incremental => incremental.KeyId).Distinct().Single(),
             DataKeys = dataKeys.IsEmpty ? null : dataKeys,
         };
-        for (var number = 0; number < manifest.Parts.Length; number++)
-            await throttle.WaitAsync(
-                (await reader.GetAsync(manifest, number, cancellationToken)).Length,
-                cancellationToken
-            );
-        await catalog.PublishAsync(manifest, cancellationToken);
-        return manifest;
+        return (await PublishAsync(packed, CopyAsync, cancellationToken))!;
+
+        async Task<int?> CopyAsync(PartUploader parts)
+        {
+            foreach (var incremental in incrementals)
+            foreach (var (number, part) in incremental.Parts.Index())
+            {
+                var stored = await reader.GetAsync(incremental, number, cancellationToken);
+                await parts.AddAsync(stored, part.PlainBytes, isLast: parts.Count == count - 1);
+                await throttle.WaitAsync(stored.Length, cancellationToken);
+            }
+            return null;
+        }
     }
 
-    /// <summary>Uploads the content in parts. Each part is uploaded while the next part is encoded.</summary>
-    async Task<ImmutableArray<Part>> StoreAsync(
+    /// <param name="write">Adds the parts, and returns the <see cref="Manifest.IndexBytes"/>.</param>
+    async Task<Manifest?> PublishAsync(
         Manifest draft,
-        DataKey? dataKey,
-        IAsyncEnumerable<ReadOnlyMemory<byte>> content,
+        Func<PartUploader, Task<int?>> write,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var uploader = new PartUploader(target, draft, cancellationToken);
+        Manifest manifest;
+        try
+        {
+            var indexBytes = await write(uploader);
+            var parts = await uploader.FinishAsync();
+            manifest = draft with
+            {
+                Parts = [.. parts],
+                PlainBytes = parts.Sum(part => (long)part.PlainBytes),
+                IndexBytes = indexBytes,
+            };
+        }
+        catch (Exception e) when (e is BackupException or BackendFormatException)
+        {
+            await uploader.AbandonAsync();
+            if (e is BackupException)
+                throw;
+            throw new BackupException(
+                BackupFailure.Member,
+                $"the new backup is invalid and will be retaken: {e.Message}",
+                e
+            );
+        }
+        // If publishing fails, it may still have taken effect, so the parts must stay.
+        var published = await catalog.PublishAsync(manifest, uploader.Inline, cancellationToken);
+        if (published is null)
+            await uploader.AbandonAsync();
+        return published;
+    }
+
+    static async Task<int?> WriteBlocksAsync(
+        BlockWriter blocks,
+        IAsyncEnumerable<BucketChunk> content,
         TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
-        var parts = ImmutableArray.CreateBuilder<Part>();
+        await foreach (var chunk in content.WithCancellation(cancellationToken))
+        {
+            await blocks.AddAsync(chunk);
+            await throttle.WaitAsync(chunk.Bytes.Length, cancellationToken);
+        }
+        return await blocks.FinishAsync();
+    }
+
+    static async Task<int?> WriteFileAsync(
+        Manifest draft,
+        DataKey? dataKey,
+        PartUploader parts,
+        IAsyncEnumerable<BucketChunk> content,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    )
+    {
         using var encoder = new PartEncoder(dataKey, draft.Id);
         var total = 0L;
-        var storing = Task.CompletedTask;
-        await foreach (var piece in content.WithCancellation(cancellationToken))
+        await foreach (var (_, piece) in content.WithCancellation(cancellationToken))
         {
             total += piece.Length;
             if (total > draft.PlainBytes)
-                throw InvalidBackup($"the stream is longer than the announced {draft.PlainBytes} bytes");
+                throw new BackendFormatException($"the stream is longer than the announced {draft.PlainBytes} bytes");
             for (var rest = piece; !rest.IsEmpty; )
             {
                 rest = encoder.Add(rest);
@@ -124,65 +169,16 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
             }
             await throttle.WaitAsync(piece.Length, cancellationToken);
         }
-
         if (total != draft.PlainBytes)
-            throw InvalidBackup($"the stream ended after {total} of {draft.PlainBytes} bytes");
+            throw new BackendFormatException($"the stream ended after {total} of {draft.PlainBytes} bytes");
         if (encoder.PlainBytes > 0)
             await FlushAsync();
-        await storing;
-        return parts.ToImmutable();
+        return null;
 
-        async Task FlushAsync()
+        Task FlushAsync()
         {
             var plainBytes = encoder.PlainBytes;
-            var part = encoder.Finish(parts.Count);
-            await storing;
-            storing = target.PutAsync(
-                BackupName.ForPart(draft.DirectoryPath, draft.Id, parts.Count),
-                part,
-                cancellationToken
-            );
-            parts.Add(new(plainBytes, part.Length, Convert.ToHexStringLower(SHA256.HashData(part))));
+            return parts.AddAsync(encoder.Finish(parts.Count), plainBytes, isLast: false);
         }
     }
-
-    async Task VerifyAsync(
-        Manifest manifest,
-        DataKey? dataKey,
-        TokenBucket throttle,
-        CancellationToken cancellationToken
-    )
-    {
-        using var file = new ScratchFile(scratch, manifest.Id + ".verify", manifest.PlainBytes);
-        try
-        {
-            await new BackupReader(target, key).ReadAsync(
-                manifest,
-                manifest.Contents[0],
-                dataKey,
-                file.Path,
-                throttle,
-                cancellationToken
-            );
-            var revision = await Task.Run(() => ReadLatestRevision(file.Path), cancellationToken);
-            if (revision > manifest.To || (revision != 0 && revision <= manifest.From))
-                throw InvalidBackup(
-                    $"it contains revision {revision}, but the expected range is {manifest.From} to {manifest.To}"
-                );
-        }
-        catch (StorageException e)
-        {
-            throw InvalidBackup(e.Message);
-        }
-    }
-
-    /// <summary>Scans all data that a restore would read, and returns the highest revision.</summary>
-    static long ReadLatestRevision(string path)
-    {
-        using var archive = SnapshotArchive.Open(path, HashCheck.Required);
-        return archive.Status().Revision;
-    }
-
-    static BackupException InvalidBackup(string reason) =>
-        new(BackupFailure.Member, $"the new backup is invalid and will be retaken: {reason}");
 }

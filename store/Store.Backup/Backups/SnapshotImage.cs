@@ -6,8 +6,8 @@ using Store.Storage.Files;
 namespace Store.Backup.Backups;
 
 /// <summary>
-/// Serializes the backend's buckets as the content of a backup. The content is the snapshot file that a member would
-/// send, followed by the SHA-256 hash of that file.
+/// Serializes the backend's buckets as the snapshot file that a member would send, followed by the SHA-256 hash of that
+/// file.
 /// </summary>
 /// <remarks>
 /// The constructor scans the buckets once. Unless the content is small, reading it scans the buckets a second time.
@@ -24,14 +24,14 @@ public sealed class SnapshotImage(IReadOnlyList<BackendBucket> buckets, Cancella
     {
         using var image = new SnapshotImage(buckets, CancellationToken.None);
         await using var file = PrivateFile.Create(path, bufferSize: 1 << 20);
-        await foreach (var piece in image.ReadAsync())
+        foreach (var piece in image.Read())
             await file.WriteAsync(piece);
         file.Flush(flushToDisk: true);
     }
 
     public void Dispose() => layout.Dispose();
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync()
+    public IEnumerable<ReadOnlyMemory<byte>> Read()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var piece in BoltImage.Write(buckets, layout))

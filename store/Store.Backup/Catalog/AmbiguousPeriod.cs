@@ -21,7 +21,7 @@ public sealed record AmbiguousPeriod(DateTimeOffset From, DateTimeOffset Until, 
     /// <param name="backups">The backups of one cluster.</param>
     public static IReadOnlyList<AmbiguousPeriod> FindAll(IReadOnlyCollection<Manifest> backups, DateTimeOffset now)
     {
-        var points = BackupTimeline.Points(backups, BoundaryPoints);
+        var points = BackupTimeline.Points(backups, backup => backup.BoundaryPoints());
         var timeline = BackupTimeline.Build(points, now);
         var periods = timeline.AmbiguousPeriods();
         if (periods.Count > MaxCount)
@@ -42,21 +42,4 @@ public sealed record AmbiguousPeriod(DateTimeOffset From, DateTimeOffset Until, 
             );
         });
     }
-
-    /// <summary>
-    /// Returns a backup's first and last recovery points, and any points that are adjacent to a clock irregularity. The
-    /// other points cannot make a timestamp ambiguous.
-    /// </summary>
-    static IEnumerable<RecoveryPoint> BoundaryPoints(Manifest backup)
-    {
-        var points = backup.Points;
-        return points.Where(
-            (point, i) =>
-                i == 0 || i == points.Length - 1 || !IsRegular(points[i - 1], point) || !IsRegular(point, points[i + 1])
-        );
-    }
-
-    static bool IsRegular(RecoveryPoint point, RecoveryPoint next) =>
-        (point.Era, point.OffsetMs) == (next.Era, next.OffsetMs)
-        && (next.Time - point.Time).TotalMilliseconds is >= 0 and < Timeline.ImplausibleMs;
 }

@@ -83,6 +83,20 @@ public sealed record BackupSet(CatalogContent Content)
     /// this one do not count.
     /// </summary>
     /// <exception cref="BackupException">The location cannot be listed.</exception>
-    public static async Task<bool> AnyAsync(IBackupTarget target, CancellationToken cancellationToken) =>
-        (await target.ListAsync("", cancellationToken)).Any(stored => BackupName.IsOwnManifest(stored.Name));
+    public static async Task<bool> AnyAsync(IBackupTarget target, CancellationToken cancellationToken)
+    {
+        foreach (var directory in await DirectoriesAsync(target, cancellationToken))
+        {
+            var listing = await target.ListAsync(BackupName.ManifestsOf(directory), cancellationToken);
+            if (listing.Any(stored => BackupName.IsOwnManifest(stored.Name)))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Returns the directories of a location's clusters.</summary>
+    internal static async Task<IEnumerable<string>> DirectoriesAsync(
+        IBackupTarget target,
+        CancellationToken cancellationToken
+    ) => (await target.ListDirectoriesAsync("", cancellationToken)).Where(BackupName.IsSetDirectory);
 }

@@ -15,6 +15,15 @@ public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyLi
     /// <summary>The backups that have a damaged part. Each has an error in <see cref="Unusable"/>.</summary>
     public IReadOnlyList<Manifest> Damaged { get; init; } = [];
 
+    /// <summary>The names of the other objects next to the manifests, such as holds.</summary>
+    internal IReadOnlyList<string> Markers { get; init; } = [];
+
+    /// <summary>The holds, each with the full backup that it keeps.</summary>
+    public IEnumerable<(string Name, Manifest Backup)> Holds =>
+        from hold in Markers.Select(BackupName.ParseHold).OfType<(string Manifest, string Name)>()
+        join backup in All.Where(backup => backup.IsFull) on hold.Manifest equals BackupName.ForManifest(backup)
+        select (hold.Name, backup);
+
     /// <summary>The usable and the damaged backups.</summary>
     public IEnumerable<Manifest> All => Backups.Concat(Damaged);
 
@@ -24,14 +33,28 @@ public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyLi
     public CatalogContent Where(Func<Manifest, bool> predicate)
     {
         var omitted = Damaged.Where(backup => !predicate(backup)).Select(BackupName.ForManifest).ToHashSet();
-        return new(
-            [.. Backups.Where(predicate)],
-            [.. Unusable.Where(error => !omitted.Contains(error.ManifestName ?? ""))]
-        )
+        return this with
         {
+            Backups = [.. Backups.Where(predicate)],
+            Unusable = [.. Unusable.Where(error => !omitted.Contains(error.ManifestName ?? ""))],
             Damaged = [.. Damaged.Where(predicate)],
         };
     }
+
+    /// <summary>Removes backups and adds usable ones. Repeating the change has no effect.</summary>
+    internal CatalogContent Replace(IEnumerable<Manifest> removed, IReadOnlyCollection<Manifest> added)
+    {
+        var ids = removed.Concat(added).Select(backup => (backup.Incarnation, backup.Id)).ToHashSet();
+        var rest = Where(backup => !ids.Contains((backup.Incarnation, backup.Id)));
+        return rest with { Backups = [.. rest.Backups, .. added] };
+    }
+
+    internal static CatalogContent Combine(IReadOnlyList<CatalogContent> sets) =>
+        new([.. sets.SelectMany(set => set.Backups)], [.. sets.SelectMany(set => set.Unusable)])
+        {
+            Damaged = [.. sets.SelectMany(set => set.Damaged)],
+            Markers = [.. sets.SelectMany(set => set.Markers)],
+        };
 
     /// <summary>
     /// A summary of the unusable manifests for logs and status reports. It contains the first few errors and the number

@@ -17,6 +17,11 @@ sealed class DamagedParts(IBackupTarget target)
     /// <summary>The error of each marker whose part was checked, or <c>null</c> if the part is intact.</summary>
     readonly ConcurrentDictionary<string, BackupException?> results = new(StringComparer.Ordinal);
 
+    /// <summary>
+    /// The errors of the backups whose parts are missing or truncated, by the names of their manifests.
+    /// </summary>
+    readonly ConcurrentDictionary<string, BackupException> incomplete = new(StringComparer.Ordinal);
+
     public async Task ReportAsync(Manifest backup, int part, CancellationToken cancellationToken)
     {
         var marker = BackupName.ForDamage(backup, part);
@@ -39,20 +44,35 @@ sealed class DamagedParts(IBackupTarget target)
     public void ForgetResults() => results.Clear();
 
     /// <summary>Returns the errors of the damaged backups, by the names of their manifests.</summary>
-    /// <param name="manifestOf">Returns the manifest with a name, or <c>null</c> if it does not exist.</param>
+    /// <param name="listing">The listing that has the backups' markers.</param>
     public async Task<Dictionary<string, BackupException>> CheckAsync(
         IEnumerable<StoredObject> listing,
-        Func<string, Manifest?> manifestOf,
+        IEnumerable<ListedManifest> backups,
         CancellationToken cancellationToken
     )
     {
         Dictionary<string, BackupException> damaged = [];
+        Dictionary<string, Manifest> manifests = [];
+        foreach (var (stored, backup, _) in backups)
+        {
+            if (backup is null)
+                continue;
+            manifests[stored.Name] = backup;
+            if (incomplete.TryGetValue(stored.Name, out var error))
+                damaged[stored.Name] = error;
+            else if (
+                backup.IsInLog
+                && backup.InlineOffset + backup.Parts[^1].StoredBytes is var size
+                && size != stored.Bytes
+            )
+                damaged[stored.Name] = Incomplete(backup, $"the object has {stored.Bytes} bytes instead of {size}");
+        }
         foreach (var marker in listing.Select(stored => stored.Name).Concat(reported.Keys))
         {
             if (
                 BackupName.ParseDamage(marker) is not var (name, part)
                 || damaged.ContainsKey(name)
-                || manifestOf(name) is not { } backup
+                || !manifests.TryGetValue(name, out var backup)
                 || part >= backup.Parts.Length
             )
                 continue;
@@ -65,12 +85,40 @@ sealed class DamagedParts(IBackupTarget target)
     }
 
     /// <summary>
-    /// Checks the existence and size of a backup's parts against a listing. The content of the parts is checked
-    /// separately: after the upload, during restore verification and during a restore.
+    /// Checks the existence and size of the parts of a directory's backups, and remembers the result. The content of a
+    /// part is checked whenever it is read.
     /// </summary>
-    public static (int Part, string Defect)? FindIncomplete(Manifest manifest, Dictionary<string, long> sizes)
+    public async Task<List<(Manifest Backup, int Part)>> FindIncompleteAsync(
+        string directory,
+        IEnumerable<Manifest> backups,
+        CancellationToken cancellationToken
+    )
     {
-        for (var number = 0; number < manifest.Parts.Length; number++)
+        var objects = await target.ListAsync(BackupName.PartsOf(directory), cancellationToken);
+        var sizes = objects.ToDictionary(stored => stored.Name, stored => stored.Bytes, StringComparer.Ordinal);
+        List<(Manifest, int)> defects = [];
+        foreach (var backup in backups)
+        {
+            if (FindIncomplete(backup, sizes) is var (part, defect))
+            {
+                incomplete[BackupName.ForManifest(backup)] = Incomplete(backup, defect);
+                defects.Add((backup, part));
+            }
+            else
+                incomplete.TryRemove(BackupName.ForManifest(backup), out _);
+        }
+        return defects;
+    }
+
+    static BackupException Incomplete(Manifest backup, string defect) =>
+        new(BackupFailure.Damaged, $"{BackupName.ForManifest(backup)}: {defect}; the backup is unusable")
+        {
+            ManifestName = BackupName.ForManifest(backup),
+        };
+
+    static (int Part, string Defect)? FindIncomplete(Manifest manifest, Dictionary<string, long> sizes)
+    {
+        for (var number = 0; number < manifest.Parts.Length && !manifest.IsInline(number); number++)
         {
             var part = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
             var expected = manifest.Parts[number].StoredBytes;

@@ -13,6 +13,9 @@ namespace Store.Backup.Catalog;
 /// </param>
 sealed record MergeBatch(IReadOnlyList<Manifest> Incrementals, bool IsRewritten)
 {
+    /// <summary>Where the merged backup is stored.</summary>
+    public Placement Placement { get; init; }
+
     public long PlainBytes => Incrementals.Sum(incremental => incremental.PlainBytes);
 
     /// <summary>
@@ -23,9 +26,9 @@ sealed record MergeBatch(IReadOnlyList<Manifest> Incrementals, bool IsRewritten)
 }
 
 /// <summary>
-/// Selects the incremental backups to merge. A sequence of consecutive backups at one merge level is merged into a
-/// single backup at the next level. As a result, the number of backups stays small, and each change is copied only a
-/// few times. Large backups are concatenated only once.
+/// Selects the incremental backups of feature level 1 to merge; see <see cref="LogMergePolicy"/> for later ones. A
+/// sequence of consecutive backups at one merge level is merged into a single backup at the next level. Large backups
+/// are concatenated only once.
 /// </summary>
 /// <example>
 /// An incremental backup every 2 s yields 43,200 backups per day. At 10 writes per second, they are merged into 42
@@ -56,7 +59,9 @@ static class MergePolicy
         long maxRewriteBytes = MaxRewriteBytes
     )
     {
-        var incrementals = backups.Where(backup => !backup.IsFull).ToList();
+        var incrementals = backups
+            .Where(backup => backup is { IsFull: false, IsStreamed: false, IsAbridged: false })
+            .ToList();
         foreach (
             var level in incrementals
                 .GroupBy(incremental => (incremental.History, incremental.Level, incremental.KeyId))
@@ -98,6 +103,7 @@ static class MergePolicy
         && merged.To == run[^1].To
         && merged.AppliedIndex == run[^1].AppliedIndex;
 
+    /// <summary>Returns the points in revision order, which differs from the run's if its backups overlap.</summary>
     public static ImmutableArray<RecoveryPoint> Points(IReadOnlyList<Manifest> run) =>
-        [.. run.SelectMany(incremental => BackupStates.Points(incremental))];
+        [.. run.SelectMany(incremental => BackupStates.Points(incremental)).OrderBy(point => point.Revision)];
 }

@@ -35,6 +35,31 @@ public sealed record RetentionPolicy(int PitrDays, int Hourly, int Daily, int We
 /// </remarks>
 public static class Retention
 {
+    /// <summary>
+    /// Returns the backups of a set that have expired and have no hold. No backup expires while any backup is
+    /// temporarily unreadable. Once the unreadable backup becomes available again, restores will need the incremental
+    /// backups that follow it. A damaged backup expires when it would if it were intact, but never takes the place of
+    /// an intact one.
+    /// </summary>
+    public static IReadOnlyList<Manifest> Expired(
+        CatalogContent content,
+        RetentionPolicy policy,
+        TimeSpan fullInterval = default
+    )
+    {
+        if (content.Unusable.Any(one => one.IsTemporarilyUnreadable))
+            return [];
+        var damaged = content.Damaged is []
+            ? []
+            : Expired([.. content.All], policy, fullInterval).Intersect(content.Damaged);
+        return
+        [
+            .. Expired(content.Backups, policy, fullInterval)
+                .Concat(damaged)
+                .Except(content.Holds.Select(hold => hold.Backup)),
+        ];
+    }
+
     /// <summary>Returns the backups that the policy no longer retains.</summary>
     /// <param name="fullInterval">
     /// The scheduled interval between full backups. A gap of this length does not indicate a wrong clock.
@@ -71,6 +96,7 @@ public static class Retention
             .Concat(ChainLinkBackups(backups).Concat(SoleCopies(backups)).Where(full => full.Time > first.Time))
             .Concat(DailyAndWeekly(fullBackups, policy))
             .ToHashSet();
+        kept.UnionWith([.. ReplayBound.Needed(backups.Where(backup => backup.Time >= first.Time), kept)]);
         return [.. backups.Where(backup => backup.IsFull ? !kept.Contains(backup) : IsBefore(backup, first))];
     }
 

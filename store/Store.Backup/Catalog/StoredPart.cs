@@ -16,17 +16,24 @@ static class StoredPart
         CancellationToken cancellationToken
     )
     {
-        var name = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
-        var stored = await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken);
-        return FindDefect(stored, manifest.Parts[number]) is { } defect ? throw Damaged(target, name, defect) : stored!;
+        var (name, offset) = BackupName.Locate(manifest, number);
+        var expected = manifest.Parts[number];
+        var stored = manifest.IsInline(number)
+            ? await target.GetAsync(name, offset, expected.StoredBytes, cancellationToken)
+            : await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken);
+        return FindDefect(stored, expected) is { } defect ? throw Damaged(target, name, defect) : stored!;
     }
+
+    public static Part Describe(ReadOnlySpan<byte> stored, int plainBytes) =>
+        new(plainBytes, stored.Length, Convert.ToHexStringLower(SHA256.HashData(stored)));
 
     public static BackupException Damaged(IBackupTarget target, string name, string reason) =>
         new(BackupFailure.Damaged, $"{target.Location}: the object {name} is damaged: {reason}");
 
-    static string? FindDefect(byte[]? stored, Part expected) =>
+    /// <summary>Returns how a stored part differs from its description, or <c>null</c> if it does not.</summary>
+    public static string? FindDefect(byte[]? stored, Part expected) =>
         stored is null ? "it is missing"
         : stored.Length != expected.StoredBytes ? $"it has {stored.Length} bytes instead of {expected.StoredBytes}"
-        : Convert.ToHexStringLower(SHA256.HashData(stored)) != expected.Sha256 ? "checksum mismatch"
+        : Describe(stored, expected.PlainBytes) != expected ? "checksum mismatch"
         : null;
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
 using Store.Backup.Loops;
+using Store.Backup.Planning;
 using Store.Backup.Startup;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
@@ -50,14 +50,14 @@ public static class AgentCommand
         ScratchDir = Value(
             "--scratch-dir",
             "DIR",
-            "Directory for in-progress backups and restore verification. Requires free space of up to four times the"
+            "Directory for restore verification and history queries. Requires free space of up to three times the"
                 + " database size.",
             "agent-scratch"
         ),
         ScratchLimit = Value(
             "--scratch-limit",
             "BYTES",
-            "Maximum scratch space to use. A backup or verification that needs more fails."
+            "Maximum scratch space to use. A verification or query that needs more fails."
         ),
         Endpoint = Value(
             "--endpoints",
@@ -74,14 +74,16 @@ public static class AgentCommand
         FullInterval = Value(
             "--full-interval",
             "DURATION",
-            "Interval between full backups.",
+            "Interval between full backups. One is also taken when the incremental backups since the last one have"
+                + " grown to 1.5 times its size, and to 256 MiB.",
             Default.Schedule.FullInterval
         ),
         FullRateLimit = Value(
             "--full-rate-limit",
             "BYTES",
-            "Maximum bytes per second that a full backup reads, uploads and verifies. 0 means unlimited.",
-            64 << 20
+            "Maximum bytes per second, before compression, that a full backup or a merge reads. 0 means unlimited; a"
+                + " full backup yields to the member's clients in any case.",
+            0
         ),
         VerificationInterval = Value(
             "--verification-interval",

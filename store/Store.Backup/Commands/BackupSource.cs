@@ -2,7 +2,6 @@ using System.CommandLine;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Restore;
-using Store.Backup.Scratch;
 using Store.Backup.Targets;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
@@ -98,8 +97,8 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     {
         var key = ReadKey();
         using var opened = location.Open();
-        var plan = Plan(await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None));
-        await new BackupReader(opened, key).CheckAsync(plan, CancellationToken.None);
+        var (plan, _) = await PlanAsync(opened, key);
+        await ReaderOf(plan, opened, key).CheckAsync(plan, CancellationToken.None);
         return $"revision {plan.Until} of backup set {plan.BackupSet} can be restored";
     }
 
@@ -113,10 +112,12 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         var exist = await BackupSet.AnyAsync(opened, CancellationToken.None);
         if (exist && IsCheckOnly)
             throw new BackupException(BackupFailure.Misconfigured, $"{opened.Location} already contains backups");
+        if (!exist)
+            await RequireNoHiddenBackupsAsync(opened);
         return !exist;
     }
 
-    /// <summary>Selects and unpacks the backups for the recovery target, and restores them.</summary>
+    /// <summary>Selects the backups for the recovery target, and restores them.</summary>
     /// <param name="optionsFor">Returns the options, given all backups at the location.</param>
     /// <param name="createDirectory">Creates the data directory from the buckets of a backend.</param>
     public async Task<(RestoredState Restored, RecoveryPlan Plan)> RestoreAsync(
@@ -127,55 +128,118 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     {
         var key = ReadKey();
         using var opened = location.Open();
-        var content = await new BackupCatalog(opened, key).ReadAsync("", CancellationToken.None);
-        var plan = Plan(content);
+        var (plan, content) = await PlanAsync(opened, key);
         using var scratch = new RestoreScratch(parsed, dataDirectory);
-        RestoreSpace.Require(dataDirectory, scratch.DirectoryPath, plan.Chain.Sum(backup => backup.PlainBytes));
-        using var unpacked = await UnpackAsync(plan, content, new(opened, key), new(scratch.DirectoryPath));
-        var backend = unpacked.Backend;
-        var options = optionsFor(content) with { FormerLeases = backend.FormerLeases };
-        return (createDirectory(backend.Read, options), plan);
+        // Reading a directory again is no slower than reading a copy.
+        var cache = new PartCache(scratch.PartsPath, keepsAll: location is LocationOptions.Server);
+        var scratchBytes = UnpackedBackups.ScratchBytesOf(plan) + cache.MissingBytes(plan.Chain);
+        RestoreSpace.Require(
+            dataDirectory,
+            scratch.DirectoryPath,
+            plan.Chain.Sum(backup => backup.PlainBytes),
+            scratchBytes
+        );
+        var reader = ReaderOf(plan, opened, key) with { Cache = cache };
+        var canResume = false;
+        try
+        {
+            using var unpacked = await UnpackedBackups.OpenAsync(
+                plan,
+                reader,
+                new(scratch.DirectoryPath),
+                CancellationToken.None
+            );
+            var backend = unpacked.Backend;
+            var options = optionsFor(content) with { FormerLeases = backend.FormerLeases };
+            // The restore blocks while it waits for downloads, which need the thread pool.
+            var restored = await Task.Factory.StartNew(
+                () => createDirectory(backend.Read, options),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+            return (restored, plan);
+        }
+        catch (BackupException e) when (e.BackupId is { } damaged)
+        {
+            throw new BackupException(
+                e.Failure,
+                e.Message + await FindFallbackAsync(plan, damaged, content, reader),
+                e
+            );
+        }
+        catch (BackupException e)
+            when (e.Failure is BackupFailure.Unreachable or BackupFailure.Denied && Directory.Exists(scratch.PartsPath))
+        {
+            canResume = true;
+            throw new BackupException(
+                e.Failure,
+                $"{e.Message}; run the command again to resume with the downloads in {scratch.DirectoryPath}",
+                e
+            );
+        }
+        finally
+        {
+            if (!canResume)
+                cache.Clear();
+        }
     }
 
     BackupKey? ReadKey() => parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
 
-    RecoveryPlan Plan(CatalogContent content) =>
-        parsed.GetValue(ClusterName) is { } name
+    BackupReader ReaderOf(RecoveryPlan plan, IBackupTarget opened, BackupKey? key) =>
+        new(opened, key)
+        {
+            Advanced = new ProgressLine(
+                parsed.InvocationConfiguration.Error,
+                "read",
+                plan.Chain.Sum(backup => backup.StoredBytes)
+            ).Advance,
+        };
+
+    async Task<(RecoveryPlan Plan, CatalogContent Content)> PlanAsync(IBackupTarget opened, BackupKey? key)
+    {
+        var catalog = new BackupCatalog(opened, key);
+        var content = await catalog.ExpandAsync(
+            await catalog.ReadAsync("", CancellationToken.None),
+            target,
+            CancellationToken.None
+        );
+        if (content.Backups is [])
+            await RequireNoHiddenBackupsAsync(opened);
+        var plan = parsed.GetValue(ClusterName) is { } name
             ? RecoveryPlanner.FindByName(content, name, target)
             : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+        return (plan, content);
+    }
 
     /// <summary>
-    /// Unpacks the backups, which detects corruption before any data is restored. If a backup is corrupt, the error
-    /// suggests an earlier recovery point.
+    /// A location whose backups were deleted or overwritten must not pass for one that never had any.
     /// </summary>
-    static async Task<UnpackedBackups> UnpackAsync(
+    static async Task RequireNoHiddenBackupsAsync(IBackupTarget opened)
+    {
+        if (await opened.FindHiddenVersionAsync(CancellationToken.None) is { } time)
+            throw new BackupException(
+                BackupFailure.NotRecoverable,
+                $"{opened.Location}: the backups were deleted or overwritten, but older versions exist; read them with"
+                    + $" --location-as-of {time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}"
+            );
+    }
+
+    /// <summary>Returns the end of a damaged backup's error, which suggests an earlier recovery point.</summary>
+    static async Task<string> FindFallbackAsync(
         RecoveryPlan plan,
+        string damaged,
         CatalogContent content,
-        BackupReader reader,
-        ScratchSpace scratch
+        BackupReader reader
     )
     {
-        try
-        {
-            return await UnpackedBackups.OpenAsync(plan, reader, scratch, CancellationToken.None);
-        }
-        catch (BackupException e) when (e.BackupId is { } damaged)
-        {
-            var cluster = BackupSet
-                .FindAll(content)
-                .First(set => set.Id == plan.BackupSet && set.Backups.Contains(plan.Chain[0]))
-                .Backups;
-            var fallback = await FallbackPlan.FindAsync(
-                plan,
-                damaged,
-                cluster,
-                reader,
-                scratch,
-                CancellationToken.None
-            );
-            var name = cluster.Count == content.Backups.Count ? null : plan.BackupSet;
-            throw new BackupException(e.Failure, e.Message + DescribeFallback(fallback, name), e);
-        }
+        var cluster = BackupSet
+            .FindAll(content)
+            .First(set => set.Id == plan.BackupSet && set.Backups.Contains(plan.Chain[0]))
+            .Backups;
+        var fallback = await FallbackPlan.FindAsync(plan, damaged, cluster, reader, CancellationToken.None);
+        return DescribeFallback(fallback, cluster.Count == content.Backups.Count ? null : plan.BackupSet);
     }
 
     /// <summary>Describes the fallback recovery point, including options that the user can copy verbatim.</summary>

@@ -18,7 +18,7 @@ sealed class RestoreScratch : IDisposable
 
     public static readonly Option<bool> Once = CommandOptions.Switch(
         "--once",
-        "Make the restore idempotent: do nothing if this member is already restored, and start over if a previous"
+        "Make the restore idempotent: do nothing if this member is already restored, and resume if a previous"
             + " restore was interrupted."
     );
 
@@ -27,14 +27,22 @@ sealed class RestoreScratch : IDisposable
         var data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
         var parent = parsed.GetValue(Parent) ?? Path.GetDirectoryName(data)!;
         DirectoryPath = Path.Combine(parent, Path.GetFileName(data) + ".restoring");
-        // Remove any files left by an interrupted restore. This is safe with --once, because no other process can be
-        // restoring this member.
-        if (parsed.GetValue(Once) && Directory.Exists(DirectoryPath))
-            Directory.Delete(DirectoryPath, recursive: true);
         PrivateFile.CreateDirectory(DirectoryPath);
+        // Remove the other files of an interrupted restore. This is safe with --once, because no other process can be
+        // restoring this member.
+        foreach (var entry in parsed.GetValue(Once) ? new DirectoryInfo(DirectoryPath).GetFileSystemInfos() : [])
+        {
+            if (entry is not DirectoryInfo directory)
+                entry.Delete();
+            else if (directory.FullName != Path.GetFullPath(PartsPath))
+                directory.Delete(recursive: true);
+        }
     }
 
     public string DirectoryPath { get; }
+
+    /// <summary>The directory of the downloaded parts, with which an interrupted restore resumes.</summary>
+    public string PartsPath => Path.Combine(DirectoryPath, "parts");
 
     public void Dispose()
     {
@@ -44,7 +52,7 @@ sealed class RestoreScratch : IDisposable
         }
         catch (IOException)
         {
-            // Another restore with the same --scratch-dir is still using the directory.
+            // Another restore with the same --scratch-dir is still using the directory, or it has downloads.
         }
     }
 }

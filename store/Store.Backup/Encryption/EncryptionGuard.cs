@@ -112,7 +112,7 @@ sealed class EncryptionGuard(IBackupTarget target, bool hasKey, bool allowsUnenc
         if (unencryptedSet == directory)
             return null;
         var latest = await LatestBackup.FindAsync(target, directory, cancellationToken)
-            ?? LatestBackup.Of(await LatestBackup.FindAllAsync(target, "", cancellationToken));
+            ?? LatestBackup.Of(await LatestBackup.FindAllAsync(target, cancellationToken));
         var reason = EncryptionPolicy.RejectPlaintext(latest, allowsUnencrypted);
         unencryptedSet = reason is null ? directory : null;
         return reason;
@@ -128,7 +128,7 @@ sealed class EncryptionGuard(IBackupTarget target, bool hasKey, bool allowsUnenc
             if (marker is null)
             {
                 var first = EncryptionPolicy.Mark(
-                    await LatestBackup.FindAllAsync(target, "", cancellationToken),
+                    await LatestBackup.FindAllAsync(target, cancellationToken),
                     directory
                 );
                 if (!await target.PutNewAsync(EncryptionMarker.Name, first.Serialize(), cancellationToken))

@@ -1,3 +1,4 @@
+using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Targets;
 
@@ -19,22 +20,24 @@ sealed record LatestBackup(string Directory, string Timestamp, bool IsEncrypted)
         IBackupTarget target,
         string directory,
         CancellationToken cancellationToken
-    ) => Of(await FindAllAsync(target, BackupName.ManifestsOf(directory), cancellationToken));
+    ) =>
+        await ReadLatestAsync(
+            target,
+            (await target.ListAsync(BackupName.ManifestsOf(directory), cancellationToken))
+                .Select(stored => stored.Name)
+                .Where(BackupName.IsOwnManifest),
+            cancellationToken
+        );
 
     /// <summary>Returns the latest backup of each set. Other locations below this one do not count.</summary>
     public static async Task<IReadOnlyList<LatestBackup>> FindAllAsync(
         IBackupTarget target,
-        string prefix,
         CancellationToken cancellationToken
     )
     {
-        var sets = (await target.ListAsync(prefix, cancellationToken))
-            .Select(stored => stored.Name)
-            .Where(BackupName.IsOwnManifest)
-            .GroupBy(BackupName.DirectoryOfObject);
         List<LatestBackup> found = [];
-        foreach (var set in sets)
-            if (await ReadLatestAsync(target, set, cancellationToken) is { } latest)
+        foreach (var directory in await BackupSet.DirectoriesAsync(target, cancellationToken))
+            if (await FindAsync(target, directory, cancellationToken) is { } latest)
                 found.Add(latest);
         return found;
     }

@@ -46,8 +46,13 @@ sealed class PlaintextRetention(IBackupTarget target, Func<Manifest, Cancellatio
             || !content.Backups.Any(backup => backup is { IsFull: true, KeyId: not null })
         )
             return [];
-        var unencrypted = (await plaintext.ReadAsync(directory, cancellationToken)).All.ToList();
-        var expired = Expired(unencrypted, content.Backups, policy, fullInterval);
+        var listed = await plaintext.ReadAsync(directory, cancellationToken);
+        var unencrypted = listed.All.ToList();
+        List<Manifest> expired =
+        [
+            .. Expired(unencrypted, content.Backups, policy, fullInterval)
+                .Except(listed.Holds.Select(hold => hold.Backup)),
+        ];
         var histories = new Histories(unencrypted);
         return
             expired is []

@@ -4,12 +4,15 @@ using System.Text.RegularExpressions;
 namespace Store.Backup.Format;
 
 /// <summary>
-/// Builds and parses the object names of backups. A listing of names is enough to identify all backups and all orphaned
-/// objects.
+/// Builds and parses the object names of backups.
 /// <code>
 ///   cdf818194e3a8c32-5b0e7c1d92a4f863/
 ///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json
 ///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json.damaged-00000
+///     backups/0000000000000000100-0000000000000000000-full-20261127T200000Z-5a6b7c8d.json.hold-before-upgrade.keep
+///     backups/index-20261127T203400Z-9e8f7a6b
+///     backups/running-20261127T203400Z-3c4d5e6f-8e9e05c52164694d
+///     log/...                                    see LogName
 ///     parts/20261127T203400Z-1f2e3d4c/00000
 ///     verification.json
 /// </code>
@@ -23,6 +26,10 @@ static partial class BackupName
         Parts = "/parts/",
         Extension = ".json",
         Damage = ".damaged-",
+        Hold = ".hold-",
+        HoldEnd = ".keep",
+        Index = "index-",
+        Claim = "running-",
         VerificationFile = "/verification.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
@@ -52,11 +59,62 @@ static partial class BackupName
 
     public static string ManifestsOf(string directory) => directory + Manifests;
 
+    public static string PartsOf(string directory) => directory + Parts;
+
+    /// <summary>Returns whether a directory at the top of a location is named like that of a backup set.</summary>
+    public static bool IsSetDirectory(string directory) =>
+        directory.Split('-') is [var cluster, var incarnation]
+        && ManifestValidator.IsHexId(cluster)
+        && ManifestValidator.IsHexId(incarnation);
+
     public static string ForManifest(Manifest manifest) =>
-        $"{manifest.DirectoryPath}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
-        + $"{(manifest.IsFull ? "full" : "incremental")}-{manifest.Id}{Extension}";
+        manifest.IsInLog
+            ? LogName.Of(manifest)
+            : $"{manifest.DirectoryPath}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
+                + $"{(manifest.IsFull ? "full" : "incremental")}-{manifest.Id}{Extension}";
 
     public static string ForPart(string directory, string id, int number) => $"{directory}{Parts}{id}/{number:D5}";
+
+    /// <summary>Returns the object that has a part, and the part's offset in it.</summary>
+    public static (string Name, int Offset) Locate(Manifest manifest, int part) =>
+        manifest.IsInline(part)
+            ? (ForManifest(manifest), manifest.InlineOffset)
+            : (ForPart(manifest.DirectoryPath, manifest.Id, part), 0);
+
+    /// <summary>Returns the name of the marker that keeps a full backup until it is released.</summary>
+    public static string ForHold(string manifest, string hold) => $"{manifest}{Hold}{hold}{HoldEnd}";
+
+    /// <summary>Parses the name of a hold's marker, or returns <c>null</c> for other objects.</summary>
+    public static (string Manifest, string Hold)? ParseHold(string name) =>
+        name.EndsWith(HoldEnd, StringComparison.Ordinal)
+        && name[..^HoldEnd.Length].Split(Hold, 2) is [var manifest, var hold]
+        && IsValidManifestName(manifest)
+        && IsValidHold(hold)
+            ? (manifest, hold)
+            : null;
+
+    public static bool IsValidHold(string hold) => HoldName().IsMatch(hold);
+
+    [GeneratedRegex(@"\A[a-z0-9][a-z0-9.-]{0,99}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex HoldName();
+
+    /// <summary>Returns the name of a copy of many manifests. See <c>CatalogIndex</c>.</summary>
+    public static string ForIndex(string directory, string id) => $"{directory}{Manifests}{Index}{id}";
+
+    public static bool IsIndex(string name) =>
+        name.Split(Manifests + Index) is [_, var id] && ManifestValidator.IsBackupId(id);
+
+    /// <summary>Returns the name of an object that shows that a member's agent is taking a full backup.</summary>
+    public static string ForClaim(string directory, string id, string memberId) =>
+        $"{directory}{Manifests}{Claim}{id}-{memberId}";
+
+    /// <summary>Parses the name of a claim, or returns <c>null</c> for other objects.</summary>
+    public static (DateTimeOffset Time, string MemberId)? ParseClaim(string name) =>
+        name.Split(Manifests + Claim) is [_, var rest]
+        && rest.Split('-') is [var id, _, var member]
+        && TimeOf(id) is { } time
+            ? (time, member)
+            : null;
 
     /// <summary>Returns the name of the marker for a damaged part.</summary>
     public static string ForDamage(Manifest manifest, int part) => $"{ForManifest(manifest)}{Damage}{part:D5}";
@@ -96,11 +154,13 @@ static partial class BackupName
     private static partial Regex FileName();
 
     /// <summary>
-    /// Parses the revision range from a name that <see cref="IsValidManifestName"/> accepts. The name is untrusted, so
-    /// the numbers may not be valid revisions.
+    /// Parses the revision range from the name of a manifest or of a backup in the log. The name is untrusted, so the
+    /// numbers may not be valid revisions. A slot is assumed to have one revision.
     /// </summary>
     public static (ulong From, ulong To) RevisionsOf(string manifest)
     {
+        if (LogName.Parse(manifest) is { } log)
+            return ((ulong)log.From.Revision, (ulong?)log.To?.Revision ?? (ulong)log.From.Revision + 1);
         var numbers = Path.GetFileName(manifest).Split('-');
         return (
             ulong.Parse(numbers[1], CultureInfo.InvariantCulture),
@@ -113,7 +173,7 @@ static partial class BackupName
     /// </summary>
     public static string? IdOf(string name)
     {
-        name = ParseDamage(name)?.Manifest ?? name;
+        name = ParseHold(name)?.Manifest ?? ParseDamage(name)?.Manifest ?? name;
         if (IsManifest(name))
             return string.Join('-', Path.GetFileNameWithoutExtension(name).Split('-').TakeLast(2));
         var at = name.IndexOf(Parts, StringComparison.Ordinal);

@@ -5,11 +5,27 @@ namespace Store.Backup.Format;
 
 public enum BackupKind
 {
-    /// <summary>The complete state at one point in time, as a snapshot in etcd's format.</summary>
+    /// <summary>The complete state at one point in time.</summary>
     Full,
 
-    /// <summary>A snapshot in the same format that omits the rows already covered by the preceding backup.</summary>
+    /// <summary>The same without the rows that the preceding backup covers.</summary>
     Incremental,
+}
+
+/// <summary>Where a backup is stored. See <see cref="LogName"/>.</summary>
+public enum Placement
+{
+    /// <summary>The manifest and each part are separate objects, which stay until the backup expires.</summary>
+    Catalog,
+
+    /// <summary>One object in the log has the manifest and the last part.</summary>
+    Log,
+
+    /// <summary>
+    /// Like <see cref="Log"/>, but named after the preceding backup. Only one agent can create that name, and the
+    /// others can read it without a listing.
+    /// </summary>
+    Slot,
 }
 
 /// <summary>
@@ -44,7 +60,7 @@ public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
 /// <param name="Sha256">The SHA-256 hash of the stored object, in hexadecimal.</param>
 public sealed record Part(int PlainBytes, int StoredBytes, string Sha256);
 
-/// <summary>A snapshot file in etcd's format that is stored in a contiguous range of a backup's parts.</summary>
+/// <summary>A snapshot that is stored in a contiguous range of a backup's parts.</summary>
 /// <param name="Id">
 /// The ID of the backup that the parts were created for. The parts are cryptographically bound to this ID, which
 /// differs from the manifest's ID if incremental backups were concatenated.
@@ -58,6 +74,11 @@ public sealed record BackupContent(string Id, long To, int FirstPart, int PartCo
 {
     /// <summary>The applied index at which the snapshot was taken. See <see cref="BackupStates"/>.</summary>
     public ulong? AppliedIndex { get; init; }
+
+    /// <summary>
+    /// The stored size of the index, which ends the last part, or <c>null</c> for a file in etcd's format.
+    /// </summary>
+    public int? IndexBytes { get; init; }
 
     internal Position Position => new(To, AppliedIndex ?? 0);
 }
@@ -75,8 +96,7 @@ public sealed record Fork(string History, Position Shared, bool IsClone);
 public sealed record WrappedKey(string Id, string Recipient, byte[] Bytes);
 
 /// <summary>
-/// Describes a backup. The manifest is written last, after all parts were read back and verified, and is never
-/// modified. A backup does not exist until it has a manifest.
+/// Describes a backup. The manifest is written last, and is never modified. A backup does not exist until it has one.
 /// </summary>
 public sealed record Manifest
 {
@@ -111,7 +131,7 @@ public sealed record Manifest
     /// <summary>
     /// A counter that orders full backups, and therefore histories, without relying on a clock. A full backup gets the
     /// highest value of the restorable histories when the backup starts, plus one, so concurrent full backups have the
-    /// same value. An incremental backup inherits the value of its predecessor.
+    /// same value. An incremental backup has the highest value of its history.
     /// </summary>
     public long Sequence { get; init; }
 
@@ -129,6 +149,20 @@ public sealed record Manifest
 
     /// <summary>The exclusive lower bound of the backup's revision range, or 0 for a full backup.</summary>
     public required long From { get; init; }
+
+    /// <summary>The applied index of the preceding backup. It is set from feature level 2 on.</summary>
+    public ulong? FromIndex { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Placement Placement { get; init; }
+
+    /// <summary>For a backup in the log, the offset of the last part in the object. It is not stored.</summary>
+    [JsonIgnore]
+    public int InlineOffset { get; init; }
+
+    /// <summary>Whether <see cref="Points"/> has only the boundaries. See <see cref="Abridge"/>.</summary>
+    [JsonIgnore]
+    public bool IsAbridged { get; init; }
 
     /// <summary>The revision at which the backup was taken.</summary>
     public required long To { get; init; }
@@ -167,7 +201,7 @@ public sealed record Manifest
     /// <summary>The number of times that the backup's data has been merged, or 0 for an original backup.</summary>
     public int Level { get; init; }
 
-    /// <summary>The size in bytes of the entire content, including its trailing SHA-256 hash.</summary>
+    /// <summary>The size in bytes of the entire content, before compression.</summary>
     public required long PlainBytes { get; init; }
 
     /// <summary>The ID of the encryption key, or <c>null</c> if the backup is not encrypted.</summary>
@@ -186,10 +220,14 @@ public sealed record Manifest
     /// </summary>
     public ImmutableArray<BackupContent>? Packed { get; init; }
 
+    /// <summary>See <see cref="BackupContent.IndexBytes"/>. It is not set if <see cref="Packed"/> is.</summary>
+    public int? IndexBytes { get; init; }
+
     /// <summary>The version of the program that wrote the backup.</summary>
     public required string Version { get; init; }
 
-    public ImmutableArray<BackupContent> Contents => Packed ?? [new(Id, To, 0, Parts.Length, DataKeys?[0].Id)];
+    public ImmutableArray<BackupContent> Contents =>
+        Packed ?? [new(Id, To, 0, Parts.Length, DataKeys?[0].Id) { IndexBytes = IndexBytes }];
 
     public long PlainBytesOf(BackupContent content) =>
         Parts.Skip(content.FirstPart).Take(content.PartCount).Sum(part => (long)part.PlainBytes);
@@ -198,12 +236,49 @@ public sealed record Manifest
 
     internal Position Position => new(To, AppliedIndex);
 
+    internal Position Start => new(From, FromIndex ?? 0);
+
+    internal bool IsInLog => Placement != Placement.Catalog;
+
+    /// <summary>Whether the content consists of blocks of rows instead of files in etcd's format.</summary>
+    internal bool IsStreamed => FeatureLevel >= Protocol.FeatureLevels.StreamedBackups;
+
     /// <summary>The directory that contains the cluster's objects.</summary>
     public string DirectoryPath => BackupName.DirectoryOf(ClusterId, Incarnation);
 
     public long StoredBytes => Parts.Sum(part => (long)part.StoredBytes);
 
     public bool IsFull => Kind == BackupKind.Full;
+
+    /// <summary>Returns whether a part is stored in the manifest's object.</summary>
+    internal bool IsInline(int part) => IsInLog && part == Parts.Length - 1;
+
+    /// <summary>
+    /// Returns the first and the last recovery point, and those next to a clock irregularity. The others cannot make a
+    /// timestamp ambiguous.
+    /// </summary>
+    internal IEnumerable<RecoveryPoint> BoundaryPoints() =>
+        Points.Where(
+            (point, i) =>
+                i == 0 || i == Points.Length - 1 || !IsRegular(Points[i - 1], point) || !IsRegular(point, Points[i + 1])
+        );
+
+    /// <summary>
+    /// Drops all but the <see cref="BoundaryPoints"/> of a backup that will not be merged again. A day has 43,200
+    /// points, and only a restore to one of them needs the others in its backup.
+    /// </summary>
+    internal Manifest Abridge() =>
+        Level >= 2 && !IsInLog && BoundaryPoints().ToImmutableArray() is var kept && kept.Length < Points.Length
+            ? this with
+            {
+                Points = kept,
+                IsAbridged = true,
+            }
+            : this;
+
+    static bool IsRegular(RecoveryPoint point, RecoveryPoint next) =>
+        (point.Era, point.OffsetMs) == (next.Era, next.OffsetMs)
+        && (next.Time - point.Time).TotalMilliseconds is >= 0 and < State.Time.Timeline.ImplausibleMs;
 
     /// <summary>
     /// Returns the wrapped key of the content, or <c>null</c> if the content is unencrypted or uses the key derived

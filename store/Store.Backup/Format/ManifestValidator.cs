@@ -15,15 +15,15 @@ static partial class ManifestValidator
     public const int MaxBytes = 32 << 20;
 
     /// <summary>
-    /// The maximum total size in bytes of all manifests at a backup location. The agent keeps every existing manifest
-    /// in memory.
+    /// The maximum total size in bytes of the manifests that a process keeps in memory. See
+    /// <see cref="Manifest.Abridge"/>.
     /// </summary>
     public const long MaxTotalBytes = 256 << 20;
 
     /// <summary>
     /// The maximum size of a stored part in bytes, including ample room for compression and encryption overhead.
     /// </summary>
-    public const int MaxPartBytes = PartCodec.MaxPlainBytes + (1 << 20);
+    public const int MaxPartBytes = 2 * PartCodec.MaxBlockBytes;
 
     public static bool IsValid(Manifest manifest) =>
         manifest.FeatureLevel >= Protocol.FeatureLevels.First
@@ -36,7 +36,9 @@ static partial class ManifestValidator
             is { From: >= 0, To: >= 0 and < long.MaxValue, Sequence: >= 0 and < long.MaxValue, Parts.IsDefault: false }
         && manifest.Points.All(IsValidPoint)
         && (manifest.Forks is not { } forks || (!forks.IsDefault && forks.All(fork => fork?.History is not null)))
-        && manifest.Parts.All(IsValidPart)
+        && manifest.Parts.All(part => IsValidPart(part, manifest.IsStreamed))
+        && Enum.IsDefined(manifest.Placement)
+        && (!manifest.IsInLog || IsValidInLog(manifest))
         // The total size must match the sum of the part sizes. This bounds the total, so that adding up backup sizes
         // cannot overflow.
         && manifest.PlainBytes == manifest.Parts.Sum(part => (long)part.PlainBytes)
@@ -48,7 +50,19 @@ static partial class ManifestValidator
                 && packed.All(content => IsValidContent(content, manifest))
                 && packed.Sum(content => (long)content.PartCount) <= manifest.Parts.Length
             )
-        );
+        )
+        && manifest.Contents.All(content => HasValidIndex(content, manifest));
+
+    static bool IsValidInLog(Manifest manifest) =>
+        manifest is { IsStreamed: true, IsFull: false, FromIndex: not null, Parts: [_, ..] }
+        && LogName.IsValidHistory(manifest.History)
+        && manifest.Start <= manifest.Position;
+
+    static bool HasValidIndex(BackupContent content, Manifest manifest) =>
+        manifest.IsStreamed
+            ? content is { PartCount: > 0, IndexBytes: > 0 }
+                && content.IndexBytes <= manifest.Parts[content.FirstPart + content.PartCount - 1].StoredBytes
+            : content.IndexBytes is null;
 
     /// <summary>
     /// Validates a recovery point. Its time must be well below the maximum date, so that adding a duration or rounding
@@ -59,13 +73,10 @@ static partial class ManifestValidator
         && point.OffsetMs is > -(1L << 48) and < 1L << 48
         && (point.LagMs is not { } lagMs || (lagMs >= 0 && lagMs <= point.Time.ToUnixTimeMilliseconds()));
 
-    static bool IsValidPart(Part? part) =>
-        part
-            is {
-                PlainBytes: >= 0 and <= PartCodec.MaxPlainBytes,
-                StoredBytes: >= 0 and <= MaxPartBytes,
-                Sha256: not null
-            };
+    static bool IsValidPart(Part? part, bool isStreamed) =>
+        part is { PlainBytes: >= 0, StoredBytes: >= 0 and <= MaxPartBytes, Sha256: { Length: 64 } hash }
+        && (isStreamed || part.PlainBytes <= PartCodec.MaxPlainBytes)
+        && hash.All(char.IsAsciiHexDigitLower);
 
     static bool IsValidKey(WrappedKey? key) => key is { Bytes: not null } && IsHexId(key.Id) && IsHexId(key.Recipient);
 
@@ -81,7 +92,7 @@ static partial class ManifestValidator
     public static bool IsBackupId(string? id) => id is not null && IdPattern().IsMatch(id);
 
     /// <summary>Returns whether a string is a 16-digit hexadecimal ID such as "cdf818194e3a8c32".</summary>
-    static bool IsHexId(string? id) => id is { Length: 16 } && id.All(char.IsAsciiHexDigitLower);
+    public static bool IsHexId(string? id) => id is { Length: 16 } && id.All(char.IsAsciiHexDigitLower);
 
     [GeneratedRegex(@"\A[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex IdPattern();

@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using Store.Storage.Files;
 
 namespace Store.Backup.Format;
 
 /// <summary>
-/// Implements the format of a part, which is one stored object of a backup and is created by <see cref="PartEncoder"/>.
-/// A part contains up to <see cref="MaxPlainBytes"/> bytes of content, compressed with Zstandard and, if a key is
-/// configured, encrypted with AES-256-GCM.
+/// Implements the format of a block, which is compressed with Zstandard and, if a key is configured, encrypted with
+/// AES-256-GCM. A part is one stored object of a backup. At feature level 1, it is a single block of up to
+/// <see cref="MaxPlainBytes"/> bytes of content (<see cref="PartEncoder"/>). From level 2 on, it is a sequence of
+/// blocks.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -22,12 +22,25 @@ namespace Store.Backup.Format;
 ///   next 28      12-byte nonce and 16-byte tag (only if encrypted)
 ///   remainder    Zstandard frame
 /// </code>
-/// The tag also authenticates the header and the part's name ("id/number"), so a part that was moved or that belongs to
-/// another backup fails to decrypt. Nonces are random, so one key can encrypt about 2^32 parts (64 PiB).
+/// The tag also authenticates the header and the block's name ("id/number"), so a block that was moved or that belongs
+/// to another backup fails to decrypt. Nonces are random, so one key can encrypt about 2^32 blocks.
 /// </remarks>
 static class PartCodec
 {
     public const int MaxPlainBytes = 16 << 20;
+
+    /// <summary>The limit of any block's content. It has room for the largest value that a member accepts.</summary>
+    public const int MaxBlockBytes = 64 << 20;
+
+    /// <summary>
+    /// The Zstandard compression level. It halves the size of typical Kubernetes data at 300 MB/s. Higher levels take
+    /// twice as long and save only a few percent more.
+    /// </summary>
+    public const int Level = 3;
+
+    /// <summary>The number for which the index of a backup's content is encrypted.</summary>
+    public const int IndexNumber = -1;
+
     const int HeaderBytes = 12,
         NonceBytes = 12,
         TagBytes = 16;
@@ -68,51 +81,74 @@ static class PartCodec
         );
     }
 
-    /// <summary>Decrypts and decompresses a part.</summary>
-    /// <returns>
-    /// The content in chunks. Each chunk is valid until the next chunk is requested. Only the last chunk is shorter
-    /// than <see cref="Disk.MaxCallBytes"/>.
-    /// </returns>
-    /// <exception cref="BackupException">The part is damaged or was encrypted with a different key.</exception>
-    public static IEnumerable<ReadOnlyMemory<byte>> Decode(byte[] part, DataKey? key, string backup, int number)
+    /// <summary>
+    /// Compresses and encrypts a block. Its frame has a checksum, because a block can be read without the rest of its
+    /// part, which the manifest's hash covers.
+    /// </summary>
+    public static PooledBytes Encode(ReadOnlySpan<byte> plain, DataKey? key, string backup, int number)
     {
-        if (part.Length < HeaderBytes || !part.AsSpan(0, 4).SequenceEqual(Magic))
+        var offset = FrameOffset(key);
+        var block = new PooledBytes(offset + (int)ZstandardEncoder.GetMaxCompressedLength(plain.Length))
+        {
+            Length = offset,
+        };
+        using var compressor = new ZstandardEncoder(
+            new ZstandardCompressionOptions { Quality = Level, AppendChecksum = true }
+        );
+        var status = compressor.Compress(plain, block.Free, out _, out var written, isFinalBlock: true);
+        Raft.Invariant.Require(status == OperationStatus.Done);
+        block.Length += written;
+        block.Memory.Span[..HeaderBytes].Clear();
+        Seal(block.Memory.Span, plain.Length, key, backup, number);
+        return block;
+    }
+
+    /// <summary>Decrypts and decompresses a block.</summary>
+    /// <exception cref="BackupException">The block is damaged or was encrypted with a different key.</exception>
+    public static PooledBytes Decode(ReadOnlySpan<byte> block, DataKey? key, string backup, int number)
+    {
+        if (block.Length < HeaderBytes || !block.StartsWith(Magic))
             throw Damaged(backup, number, "invalid header");
-        if (part[4] != Format)
+        if (block[4] != Format)
             throw Damaged(
                 backup,
                 number,
-                $"unsupported format {part[4]} (expected {Format}); use the version that wrote the backup"
+                $"unsupported format {block[4]} (expected {Format}); use the version that wrote the backup"
             );
-        var length = BinaryPrimitives.ReadInt32BigEndian(part.AsSpan(8));
-        if (length is < 0 or > MaxPlainBytes)
+        var length = BinaryPrimitives.ReadInt32BigEndian(block[8..]);
+        if (length is < 0 or > MaxBlockBytes)
             throw Damaged(backup, number, $"invalid content length {length}");
-        var body = part[5] == Encrypted ? Decrypt(part, key, backup, number) : part.AsMemory(HeaderBytes);
-        return Decompress(body, length, backup, number);
-    }
-
-    static ReadOnlyMemory<byte> Decrypt(byte[] part, DataKey? key, string backup, int number)
-    {
-        if (key is null)
-            throw new BackupException(
+        if (key is not null)
+        {
+            using var frame = Decrypt(block, key, backup, number);
+            return Decompress(frame.Memory.Span, length, backup, number);
+        }
+        return block[5] == Encrypted
+            ? throw new BackupException(
                 BackupFailure.Misconfigured,
                 $"backup {backup} is encrypted; specify its key with --encryption-key-file (encryptionKeySecretRef on"
                     + $" Kubernetes)"
-            );
-        if (part.Length < HeaderBytes + SealBytes)
+            )
+            : Decompress(block[HeaderBytes..], length, backup, number);
+    }
+
+    static PooledBytes Decrypt(ReadOnlySpan<byte> block, DataKey key, string backup, int number)
+    {
+        if (block.Length < HeaderBytes + SealBytes)
             throw Damaged(backup, number, "it is truncated");
-        var plain = new byte[part.Length - HeaderBytes - SealBytes];
+        var encrypted = block[(HeaderBytes + SealBytes)..];
+        var frame = new PooledBytes(encrypted.Length) { Length = encrypted.Length };
         try
         {
             using var cipher = new AesGcm(key.Bytes, TagBytes);
             cipher.Decrypt(
-                part.AsSpan(HeaderBytes, NonceBytes),
-                part.AsSpan(HeaderBytes + SealBytes),
-                part.AsSpan(HeaderBytes + NonceBytes, TagBytes),
-                plain,
-                AssociatedData(part, backup, number)
+                block.Slice(HeaderBytes, NonceBytes),
+                encrypted,
+                block.Slice(HeaderBytes + NonceBytes, TagBytes),
+                frame.Memory.Span,
+                AssociatedData(block, backup, number)
             );
-            return plain;
+            return frame;
         }
         catch (AuthenticationTagMismatchException)
         {
@@ -120,38 +156,23 @@ static class PartCodec
         }
     }
 
-    static IEnumerable<ReadOnlyMemory<byte>> Decompress(
-        ReadOnlyMemory<byte> frame,
-        int length,
-        string backup,
-        int number
-    )
+    static PooledBytes Decompress(ReadOnlySpan<byte> frame, int length, string backup, int number)
     {
         using var decompressor = new ZstandardDecoder(MaxWindowLog2);
-        var chunk = new byte[Disk.MaxCallBytes];
-        for (var status = OperationStatus.DestinationTooSmall; status != OperationStatus.Done; )
+        // The extra byte lets the decoder reach the end of the frame, or reveals that there is more content.
+        var plain = new PooledBytes(length + 1);
+        try
         {
-            int consumed,
-                written;
-            try
-            {
-                status = decompressor.Decompress(frame.Span, chunk, out consumed, out written);
-            }
-            catch (Exception exception) when (exception is IOException or InvalidDataException)
-            {
-                // The frame requires a larger window or a dictionary.
-                throw Damaged(backup, number, "it cannot be decompressed");
-            }
-            frame = frame[consumed..];
-            length -= written;
-            if (
-                status is OperationStatus.InvalidData or OperationStatus.NeedMoreData
-                || length < 0
-                || (status == OperationStatus.Done && length > 0)
-            )
-                throw Damaged(backup, number, "it cannot be decompressed");
-            yield return chunk.AsMemory(0, written);
+            var status = decompressor.Decompress(frame, plain.Free[..(length + 1)], out _, out var written);
+            plain.Length = written;
+            if (status == OperationStatus.Done && written == length)
+                return plain;
         }
+        catch (Exception exception) when (exception is IOException or InvalidDataException)
+        {
+            // The frame requires a larger window or a dictionary.
+        }
+        throw Damaged(backup, number, "it cannot be decompressed");
     }
 
     static void WriteHeader(Span<byte> part, int plainBytes, byte flags)
@@ -168,6 +189,7 @@ static class PartCodec
     static BackupException Damaged(string backup, int number, string reason) =>
         new(
             BackupFailure.Damaged,
-            $"part {number} of backup {backup} is damaged: {reason}; restore from another backup"
+            $"{(number == IndexNumber ? "the index" : $"block {number}")} of backup {backup} is damaged: {reason};"
+                + " restore from another backup"
         );
 }

@@ -4,20 +4,14 @@ using System.IO.Compression;
 namespace Store.Backup.Format;
 
 /// <summary>
-/// Encodes a backup's content into parts in small steps, so that the caller can limit the rate. Compressing a whole
-/// part at once would block a CPU that the member needs for about 100 ms.
+/// Encodes a backup of feature level 1 into parts, in small steps. Compressing a whole part at once would block a CPU
+/// that the member needs for about 100 ms.
 /// </summary>
 sealed class PartEncoder(DataKey? key, string backup) : IDisposable
 {
-    /// <summary>
-    /// The Zstandard compression level. It halves the size of typical Kubernetes data at 300 MB/s. Higher levels take
-    /// twice as long and save only a few percent more.
-    /// </summary>
-    const int Level = 3;
-
     const int OutputBytes = 64 << 10;
 
-    readonly ZstandardEncoder compressor = new(Level);
+    readonly ZstandardEncoder compressor = new(PartCodec.Level);
     readonly ArrayBufferWriter<byte> part = new();
 
     /// <summary>The number of content bytes in the current part.</summary>

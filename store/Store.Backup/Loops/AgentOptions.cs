@@ -1,5 +1,5 @@
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
+using Store.Backup.Planning;
 using Store.Backup.Targets;
 using Store.Client;
 
@@ -21,8 +21,7 @@ public sealed record AgentOptions
     public bool AllowsUnencrypted { get; init; }
 
     /// <summary>
-    /// The directory for snapshots and downloaded backups. Restore verification needs free space of up to four times
-    /// the size of the store. Files left by a crash are removed at startup.
+    /// The directory for restore verification and history queries. Files left by a crash are removed at startup.
     /// </summary>
     public required string ScratchDirectory { get; init; }
 
@@ -39,10 +38,9 @@ public sealed record AgentOptions
     public TimeSpan VerificationInterval { get; init; } = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// The rate limit in bytes per second for reading, storing and verifying a full backup or a merge, or 0 for no
-    /// limit.
+    /// The rate limit in bytes per second for a full backup or a merge, or 0 for no limit.
     /// </summary>
-    public long FullRateLimit { get; init; } = 64 << 20;
+    public long FullRateLimit { get; init; }
 
     /// <summary>
     /// The minimum age at which an orphaned object is removed. It must exceed the duration of any backup.

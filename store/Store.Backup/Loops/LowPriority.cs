@@ -23,7 +23,20 @@ static class LowPriority
     /// </summary>
     const string ThreadsDirectory = "/proc/self/task";
 
+    /// <summary>The duration above which an incremental backup is either very large or starved of CPU time.</summary>
+    static readonly TimeSpan SlowBackup = TimeSpan.FromSeconds(3);
+
     static int activeBoosts;
+
+    /// <summary>Runs an incremental backup. Idle CPU time is sufficient as long as those finish quickly.</summary>
+    public static async Task<T> RunAsync<T>(Func<Task<T>> backup, TimeProvider time)
+    {
+        var running = backup();
+        await ((Task)running).WaitAsync(SlowBackup, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The policy is applied after each backup, because new threads may have been created.
+        Apply(idle: running.IsCompletedSuccessfully);
+        return await running;
+    }
 
     /// <summary>
     /// Disables the idle scheduling policy until the returned object is disposed. Use this method while a client is

@@ -4,6 +4,7 @@ using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Monitoring;
 using Store.Backup.Queries;
+using Store.Client;
 using Store.Protocol.Backup;
 using Store.State.EtcdFormat;
 using Store.Storage;
@@ -14,7 +15,13 @@ namespace Store.Backup.Loops;
 /// Serves the member's queries about backups and compacted revisions (`Backup.ServeQueries`). The agent opens the
 /// stream, so it needs no additional port or credentials.
 /// </summary>
-sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider time, ILogger logger)
+sealed class QueryLoop(
+    AgentOptions options,
+    AgentServices services,
+    AgentState state,
+    TimeProvider time,
+    ILogger logger
+)
 {
     /// <summary>
     /// The number of queries that are served concurrently. A diff between two compacted revisions reads both at once.
@@ -23,17 +30,20 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
 
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    public Task RunAsync(CancellationToken stopping) =>
-        Task.WhenAll(Enumerable.Range(0, ConcurrentQueries).Select(_ => ServeAsync(stopping)));
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        using var connection = new MemberClient(options.Member);
+        await Task.WhenAll(Enumerable.Range(0, ConcurrentQueries).Select(_ => ServeAsync(connection, stopping)));
+    }
 
-    async Task ServeAsync(CancellationToken stopping)
+    async Task ServeAsync(MemberClient connection, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
             var wait = TimeSpan.Zero;
             try
             {
-                await services.Member.Connection.InvokeAsync(
+                await connection.InvokeAsync(
                     (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
                     stopping
                 );
@@ -109,8 +119,9 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
         }
 
         var member = await services.Member.StatusAsync(cancellationToken);
+        var own = await services.Catalog.ReadAsync(member.DirectoryPath, cancellationToken);
         var history = new RestoredHistoryReader(
-            await OpenAsync(member.DirectoryPath, cancellationToken),
+            Open(services.Lineages.In(member.DirectoryPath).Past(own)),
             member.Origin,
             () => OpenFormerAsync(member.Origin!, cancellationToken)
         );
@@ -124,10 +135,8 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
             await responses.WriteAsync(piece, cancellationToken);
     }
 
-    async Task<BackupHistoryReader> OpenAsync(string directory, CancellationToken cancellationToken) =>
-        Open(services.Lineages.In(directory).Past(await services.Catalog.ReadAsync(directory, cancellationToken)));
-
-    BackupHistoryReader Open(CatalogContent content) => new(content, services.Reader, services.Scratch);
+    BackupHistoryReader Open(CatalogContent content) =>
+        new(content, services.Catalog, services.Reader, services.Scratch);
 
     /// <summary>
     /// A restore also changes the cluster ID, so the directory of the former backup set must be searched. Of several

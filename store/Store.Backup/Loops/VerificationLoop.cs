@@ -1,15 +1,16 @@
 using Microsoft.Extensions.Logging;
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
+using Store.Backup.Format;
 using Store.Backup.Monitoring;
+using Store.Backup.Planning;
 using Store.Backup.Verification;
 
 namespace Store.Backup.Loops;
 
 /// <summary>
-/// Periodically runs a restore verification on the active agent. Each verification starts with an incremental backup
-/// that includes the member's hash. With public-key encryption, the agent can read only its own recent backups (see
-/// <see cref="DataKeys"/>), so verification may have to wait for the next full backup.
+/// Periodically runs a restore verification on the active agent. Each verification starts by asking the member for its
+/// hash, and waits for a backup of that state. With public-key encryption, the agent can read only its own recent
+/// backups (see <see cref="DataKeys"/>), so verification may have to wait for the next full backup.
 /// </summary>
 sealed class VerificationLoop(
     AgentOptions options,
@@ -53,7 +54,10 @@ sealed class VerificationLoop(
             }
             catch (Exception e)
             {
-                AgentLog.VerificationNotRun(logger, BackupException.From(e).Message);
+                var failure = BackupException.From(e);
+                if (failure.Failure == BackupFailure.Full)
+                    state.RecordFailure(failure, time.GetUtcNow());
+                AgentLog.VerificationNotRun(logger, failure.Message);
                 wait = RetryInterval;
             }
         }
@@ -98,11 +102,7 @@ sealed class VerificationLoop(
             AgentLog.VerificationDeferred(logger, unreadable ?? "");
             return;
         }
-        var reference = NextBackup.FindChainEnd(backups, inProgress: null) is { } end
-            ? await services.Creator.CreateIncrementalAsync(end, lineage, withHash: true, stopping)
-            : null;
-        if (reference is not null)
-            services.Lineages.Record(reference);
+        var reference = newest is null ? null : await ReferenceAsync(newest.Chain[^1], lineage, stopping);
         var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
         result = result with { FullBackup = NextBackup.NewestFull(backups)?.Id };
         last = result;
@@ -113,6 +113,21 @@ sealed class VerificationLoop(
             AgentLog.VerificationPassed(logger, result.Revision, result.HashCompared, result.Duration.TotalSeconds);
         else
             AgentLog.VerificationFailed(logger, result.Revision, result.Problem);
+    }
+
+    /// <summary>Returns the member's hash once its state has been backed up, or <c>null</c> if that fails.</summary>
+    async Task<Manifest?> ReferenceAsync(Manifest end, Lineage lineage, CancellationToken stopping)
+    {
+        if (await services.Creator.CreateReferenceAsync(end, lineage, stopping) is not { } reference)
+            return null;
+        state.Request(requests => requests with { State = reference.Position });
+        for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < RetryInterval; )
+        {
+            if (state.Requests.State is null)
+                return reference;
+            await Task.Delay(PollInterval / 10, time, stopping);
+        }
+        return null;
     }
 
     /// <summary>

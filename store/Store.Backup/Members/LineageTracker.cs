@@ -8,7 +8,7 @@ namespace Store.Backup.Members;
 /// Keeps the <see cref="Lineage"/> of the agent's member up to date, and queries the member only about backups that it
 /// has not compared yet. Only the backup loop refreshes it.
 /// </summary>
-sealed class LineageTracker(LocalMember member)
+sealed class LineageTracker(IMember member)
 {
     /// <summary>The results by backup ID. They are valid for <see cref="scope"/>.</summary>
     readonly ConcurrentDictionary<string, Relation> relations = [];
@@ -34,6 +34,13 @@ sealed class LineageTracker(LocalMember member)
     {
         relations[backup.Id] = Relation.Continued;
         seen[backup.Id] = true;
+    }
+
+    /// <summary>Records a backup that ends with the same state as one that has been compared.</summary>
+    public void RecordMerge(Manifest merged, Manifest last)
+    {
+        if (relations.TryGetValue(last.Id, out var relation) && relation == Relation.Continued)
+            Record(merged);
     }
 
     /// <summary>Compares all histories again, because the member could not continue its own.</summary>
@@ -89,14 +96,14 @@ sealed class LineageTracker(LocalMember member)
     /// <summary>Compares any backup with the member, and does not record the result.</summary>
     public async Task<Relation> QueryAsync(Manifest backup, CancellationToken cancellationToken)
     {
-        var head = await member.ChecksumAsync(backup.To, cancellationToken);
+        var head = await member.HeaderAsync(backup.To, withHash: false, cancellationToken);
         // The request above was linearizable, so this status is current even on a lagging member.
         var status = await member.StatusAsync(cancellationToken);
         if (status.DirectoryPath != backup.DirectoryPath)
             throw new BackupException(BackupFailure.Member, "the member belongs to another cluster than before");
         // The member may have reached the revision between the two requests.
         if (head is null && backup.To <= status.Revision)
-            head = await member.ChecksumAsync(backup.To, cancellationToken);
+            head = await member.HeaderAsync(backup.To, withHash: false, cancellationToken);
         return BackupComparison.Compare(backup, head, status);
     }
 }

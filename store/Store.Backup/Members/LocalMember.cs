@@ -1,21 +1,19 @@
+using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Store.Backup.Format;
 using Store.Client;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
+using Store.State.EtcdFormat;
 
 namespace Store.Backup.Members;
 
-/// <summary>The member that the agent runs alongside. Failures are thrown as <see cref="BackupException"/>.</summary>
-public sealed class LocalMember(MemberOptions options) : IDisposable
+/// <summary>The member that the agent runs alongside.</summary>
+public sealed class LocalMember(MemberOptions options) : IMember
 {
     public MemberClient Connection { get; } = new(options);
 
-    /// <summary>
-    /// Returns the member's status. The incarnation is queried every time, because another cluster may have taken over
-    /// the address.
-    /// </summary>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken)
     {
         var status = StatusOf(
@@ -29,13 +27,16 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
             cancellationToken
         );
         var incarnation = cluster.Incarnation == 0 ? "" : BackupName.FormatId(cluster.Incarnation);
-        return status with { Incarnation = incarnation, Origin = cluster.Origin, Recoveries = cluster.Recoveries };
+        return status with
+        {
+            Incarnation = incarnation,
+            Origin = cluster.Origin,
+            Recoveries = cluster.Recoveries,
+            FeatureLevel = cluster.FeatureLevel,
+        };
     }
 
-    /// <summary>
-    /// Returns the status, without the incarnation, of every member that responds in time. Each member is queried at
-    /// its first client URL.
-    /// </summary>
+    /// <remarks>Each member is queried at its first client URL.</remarks>
     public async Task<IReadOnlyList<MemberStatus>> AllStatusesAsync(CancellationToken cancellationToken)
     {
         var list = await CallAsync(
@@ -49,47 +50,7 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
         return [.. responses.OfType<MemberStatus>()];
     }
 
-    /// <summary>Starts streaming a snapshot from the member.</summary>
-    /// <param name="after">The last revision to omit. The snapshot contains only later rows.</param>
-    /// <param name="full">
-    /// Whether to include all rows. In that case, the member uses the <paramref name="after"/> argument only to report
-    /// whether its history contains that revision.
-    /// </param>
-    /// <param name="rateLimit">
-    /// The rate limit in bytes per second for the scan that the member performs before it responds, or 0 for no limit.
-    /// </param>
-    /// <returns>
-    /// The stream, or <c>null</c> if the revision in <paramref name="after"/> has been compacted or is later than the
-    /// member's current revision.
-    /// </returns>
-    public Task<SnapshotStream?> CopyAsync(
-        long after,
-        bool full,
-        bool withHash,
-        long rateLimit,
-        CancellationToken cancellationToken
-    ) =>
-        CopyAsync(
-            new CopyRequest
-            {
-                AfterRevision = after,
-                Full = full,
-                WithHash = withHash,
-                BytesPerSecond = rateLimit,
-            },
-            cancellationToken
-        );
-
-    /// <summary>
-    /// Returns a header with the checksum of a revision, or <c>null</c> if the member lacks that revision.
-    /// </summary>
-    public async Task<CopyHeader?> ChecksumAsync(long revision, CancellationToken cancellationToken)
-    {
-        using var copy = await CopyAsync(new() { AfterRevision = revision, HeaderOnly = true }, cancellationToken);
-        return copy?.Header;
-    }
-
-    async Task<SnapshotStream?> CopyAsync(CopyRequest request, CancellationToken cancellationToken)
+    public async Task<SnapshotStream?> CopyAsync(CopyRequest request, CancellationToken cancellationToken)
     {
         try
         {
@@ -126,7 +87,7 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
         {
             var responses = call.ResponseStream;
             if (await responses.MoveNext(cancellationToken) && responses.Current.Header is { } header)
-                return new SnapshotStream(header, call);
+                return new SnapshotStream(header, ReadAsync(responses, cancellationToken), call);
             throw new BackupException(
                 BackupFailure.Member,
                 $"{Connection.Options.Endpoint}: the member's response has no snapshot header"
@@ -136,6 +97,27 @@ public sealed class LocalMember(MemberOptions options) : IDisposable
         {
             call.Dispose();
             throw;
+        }
+    }
+
+    static async IAsyncEnumerable<BucketChunk> ReadAsync(
+        IAsyncStreamReader<CopyResponse> responses,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        while (await MoveNextAsync())
+            yield return new(responses.Current.Bucket, responses.Current.Blob.Memory);
+
+        async Task<bool> MoveNextAsync()
+        {
+            try
+            {
+                return await responses.MoveNext(cancellationToken);
+            }
+            catch (RpcException e)
+            {
+                throw BackupException.From(ClientException.From(e));
+            }
         }
     }
 

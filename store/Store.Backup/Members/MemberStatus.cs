@@ -20,6 +20,12 @@ public readonly record struct MemberStatus(
     /// </summary>
     public string Incarnation { get; init; } = "";
 
+    /// <summary>The cluster's feature level, or 0 if the member does not report it.</summary>
+    public uint FeatureLevel { get; init; }
+
+    /// <inheritdoc cref="Manifest.IsStreamed"/>
+    public bool IsStreamed => FeatureLevel >= Protocol.FeatureLevels.StreamedBackups;
+
     /// <summary>The restore with which the incarnation began, or <c>null</c>.</summary>
     public Protocol.Backup.RestoreOrigin? Origin { get; init; }
 

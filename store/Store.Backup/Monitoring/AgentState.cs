@@ -1,7 +1,7 @@
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Members;
+using Store.Backup.Planning;
 using Store.Backup.Verification;
 
 namespace Store.Backup.Monitoring;
@@ -16,7 +16,7 @@ sealed class AgentState
     /// <summary>Serializes updates. Readers need no lock, because the values are immutable.</summary>
     readonly Lock gate = new();
     volatile AgentStatus status = new();
-    volatile FullBackupRequest? fullBackupRequest;
+    volatile AgentRequests requests = new();
     volatile int unusable;
     volatile string? backupToVerify;
 
@@ -25,8 +25,8 @@ sealed class AgentState
     /// <summary>The number of listed backups that cannot be used.</summary>
     public int Unusable => unusable;
 
-    /// <summary>The last request for a full backup, if any.</summary>
-    public FullBackupRequest? FullBackupRequest => fullBackupRequest;
+    /// <summary>The requests that have not been fulfilled yet.</summary>
+    public AgentRequests Requests => requests;
 
     /// <summary>The ID of the full backup for which a restore verification was last requested, if any.</summary>
     public string? BackupToVerify
@@ -86,10 +86,22 @@ sealed class AgentState
                 IncrementalBackups = content.Backups.Count(backup => !backup.IsFull),
                 LastFull = NextBackup.NewestFull(content.Backups) is { } full ? BackupSummary.Of(full) : null,
                 LastIncremental = NewestIncremental(content),
+                Holds =
+                [
+                    .. listed
+                        .Holds.Select(hold => new BackupHold(hold.Name, BackupSummary.Of(hold.Backup)))
+                        .OrderBy(hold => hold.Name, StringComparer.Ordinal),
+                ],
                 Unusable = content.UnusableSummary,
                 LastFailure = status.LastFailure?.At is { } at && to < at && at < backedUp ? null : status.LastFailure,
             };
             unusable = content.Unusable.Count;
+            requests = requests.Pending(
+                status.Holds.Select(hold => hold.Name),
+                status.Active,
+                NextBackup.NewestFull(content.Backups),
+                end?.Position
+            );
         }
     }
 
@@ -97,22 +109,25 @@ sealed class AgentState
     /// Requests a full backup that is newer than a given backup. Repeating a request has no additional effect.
     /// </summary>
     /// <param name="after">See <see cref="FullBackupRequest.After"/>.</param>
-    public void RequestFull(string after, DateTimeOffset now)
+    /// <param name="hold">The name of a hold that keeps the backup, or <c>null</c>.</param>
+    public void RequestFull(string after, DateTimeOffset now, string? hold = null) =>
+        Request(pending => pending.WithFull(new(after, now), hold));
+
+    public void Request(Func<AgentRequests, AgentRequests> change)
     {
         lock (gate)
-            if (fullBackupRequest?.After != after || now < fullBackupRequest.Since)
-                fullBackupRequest = new(after, now);
+            requests = change(requests);
     }
 
-    public void SetRank(int? rank)
+    public void SetActive(bool isActive)
     {
         lock (gate)
-            status = status with { Active = rank == 0 };
+            status = status with { Active = isActive };
     }
 
     /// <summary>
-    /// Records a completed backup. The recovery window is not updated until the next listing, because the new backup
-    /// may depend on a backup that is still in progress, or may be older than the existing backups.
+    /// Records a completed backup. The recovery window is not updated until the next observation, because the new
+    /// backup may depend on a backup that is still in progress, or may be older than the existing backups.
     /// </summary>
     public void RecordBackup(Manifest backup, TimeSpan duration)
     {

@@ -15,6 +15,9 @@ public sealed record BackupSummary(string Id, long Revision, DateTimeOffset Time
         new(manifest.Id, manifest.To, manifest.Time, manifest.PlainBytes, manifest.StoredBytes);
 }
 
+/// <summary>A full backup that is kept until the hold with this name is released.</summary>
+public sealed record BackupHold(string Name, BackupSummary Backup);
+
 /// <summary>The response of `/status`. It is recomputed from the catalog on every iteration of the backup
 /// loop.</summary>
 public sealed record AgentStatus
@@ -56,6 +59,8 @@ public sealed record AgentStatus
     public int IncrementalBackups { get; init; }
     public BackupSummary? LastFull { get; init; }
     public BackupSummary? LastIncremental { get; init; }
+
+    public IReadOnlyList<BackupHold> Holds { get; init; } = [];
 
     /// <summary>See <see cref="CatalogContent.UnusableSummary"/>.</summary>
     public IReadOnlyList<string> Unusable { get; init; } = [];

@@ -11,10 +11,18 @@ namespace Store.Backup.Queries;
 
 /// <summary>Uses the backups to read revisions that the member has already compacted.</summary>
 /// <param name="content">The backups of the member's cluster. Backups of other clusters must not be included.</param>
-sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, ScratchSpace scratch)
+sealed class BackupHistoryReader(
+    CatalogContent content,
+    BackupCatalog catalog,
+    BackupReader reader,
+    ScratchSpace scratch
+)
 {
     /// <summary>The maximum size of one message in bytes, unless a single key-value pair is larger.</summary>
     const int ChunkBytes = 256 << 10;
+
+    /// <summary>Allows for the blocks that a filter passes although they lack the key.</summary>
+    const int SpareBlocks = 64;
 
     /// <summary>
     /// A page may end in the middle of a revision, in which case the next page starts in that revision.
@@ -31,8 +39,15 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var plan = At(request.At);
-        using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
+        var plan = await AtAsync(request.At, cancellationToken);
+        using var unpacked = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
+        using var state = await RestoredRange.CreateAsync(
+            unpacked,
+            request.Key,
+            request.RangeEnd,
+            scratch,
+            cancellationToken
+        );
         var chunk = new ContentResponse { At = state.WithSource(state.History.Newest) };
         foreach (var kvs in InChunks(state.History.KeyValuesAt(request.Key, request.RangeEnd, new(plan.Until))))
         {
@@ -55,7 +70,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     {
         for (var rest = request.Clone(); ; )
         {
-            var (since, beforeGap) = StartOf(rest);
+            var (since, beforeGap) = await StartOfAsync(rest, cancellationToken);
             var last = new ChangesResponse();
             await foreach (var part in ReadAsync(rest, since, last, cancellationToken))
             {
@@ -88,8 +103,45 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
     )
     {
         var until = LastRevisionOf(request);
-        var plan = since is null ? At(new() { Revision = until }) : Between(since.Value, until);
-        using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
+        var plan = since is null
+            ? await AtAsync(new() { Revision = until }, cancellationToken)
+            : Between(since.Value, until);
+        using var unpacked = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
+        // The newest blocks usually have enough changes to fill the list, and the older ones then need not be read.
+        var recent = unpacked.RevisionBeforeLastBlocks(request.Limit + request.Limit / 8 + SpareBlocks);
+        if (
+            recent > since
+            && RecoveryPlan.Covering(content.Backups, recent.Value, until) is { } shorter
+            && shorter.Chain[0] != plan.Chain[0]
+        )
+        {
+            using var tail = await OpenAsync(shorter, request.Key, request.RangeEnd, cancellationToken);
+            using var attempt = await RestoredRange.CreateAsync(
+                tail,
+                request.Key,
+                request.RangeEnd,
+                scratch,
+                cancellationToken
+            );
+            var changes = Changes(attempt, request, recent, last);
+            foreach (var part in last.More ? InChunks(changes) : [])
+                yield return part;
+            if (last.More)
+                yield break;
+        }
+        using var state = await RestoredRange.CreateAsync(
+            unpacked,
+            request.Key,
+            request.RangeEnd,
+            scratch,
+            cancellationToken
+        );
+        foreach (var part in InChunks(Changes(state, request, since, last)))
+            yield return part;
+    }
+
+    static IEnumerable<Change> Changes(RestoredRange state, ChangesRequest request, long? since, ChangesResponse last)
+    {
         var first = state.History.Oldest;
         if (since > first.Revision)
             _ = state.History.Find(new() { Revision = since.Value }, out first);
@@ -107,26 +159,26 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             out var more
         );
         (last.Since, last.More) = (state.WithSource(first), more);
-        foreach (var part in InChunks(changes))
-            yield return part;
+        return changes;
     }
 
     /// <summary>
     /// Finds the recovery plan for a point in time. The same checks apply as for a restore, so that a query never
     /// returns data that is older than requested. Only keys are read, so any backup that has them will do.
     /// </summary>
-    RecoveryPlan At(PointInTime pointInTime) =>
-        RecoveryPlanner.FindIn(
-            content,
+    async Task<RecoveryPlan> AtAsync(PointInTime pointInTime, CancellationToken cancellationToken)
+    {
+        RecoveryTarget target =
             pointInTime.PointCase == PointInTime.PointOneofCase.TimeMs
                 ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(pointInTime.TimeMs))
-                : new RecoveryTarget.Revision(pointInTime.Revision) { AsOf = DateTimeOffset.MaxValue }
-        );
+                : new RecoveryTarget.Revision(pointInTime.Revision) { AsOf = DateTimeOffset.MaxValue };
+        return RecoveryPlanner.FindIn(await catalog.ExpandAsync(content, target, cancellationToken), target);
+    }
 
     /// <summary>
     /// Resolves the start of the newest part of a list that has no gap, and the end of the part before it, if any.
     /// </summary>
-    (long? Since, long? BeforeGap) StartOf(ChangesRequest request)
+    async Task<(long? Since, long? BeforeGap)> StartOfAsync(ChangesRequest request, CancellationToken cancellationToken)
     {
         if (request.Since is not { } since)
             return default;
@@ -143,7 +195,7 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             ? since.TimeMs < oldest?.Time.ToUnixTimeMilliseconds()
             : request.AllowGaps && since.Revision < oldest?.Compacted;
         if (!reachesFurther)
-            return (Math.Min(At(since).Until, until), null);
+            return (Math.Min((await AtAsync(since, cancellationToken)).Until, until), null);
         var earlier = content
             .Backups.Where(backup =>
                 backup.To < start
@@ -161,14 +213,20 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
             $"the backups do not contain every revision from {since} to {until}; specify a later point in time"
         );
 
-    async Task<RestoredRange> OpenAsync(
+    async Task<UnpackedBackups> OpenAsync(
         RecoveryPlan plan,
         ByteString key,
         ByteString rangeEnd,
         CancellationToken cancellationToken
     ) =>
         reader.CanDecrypt(plan)
-            ? await RestoredRange.OpenAsync(plan, key, rangeEnd, reader, scratch, cancellationToken)
+            ? await UnpackedBackups.OpenAsync(
+                plan,
+                reader,
+                scratch,
+                rangeEnd.IsEmpty ? key.Memory : default,
+                cancellationToken
+            )
             : throw new BackupException(
                 BackupFailure.Denied,
                 "the backup agent does not have the private key to decrypt the backups for that time; restore them to a"

@@ -17,14 +17,17 @@ namespace Store.Backup.Queries;
 /// </summary>
 sealed class RestoredRange : IDisposable
 {
+    /// <summary>The steps in which scratch space is reserved, because the size of a range is not known ahead.</summary>
+    const long ReservationBytes = 1 << 20;
+
     readonly string directory;
-    readonly IDisposable space;
+    readonly List<IDisposable> space;
     readonly RocksEngine engine;
     readonly PinnedView view;
 
     RestoredRange(
         string directory,
-        IDisposable space,
+        List<IDisposable> space,
         RocksEngine engine,
         RecoveryPlan plan,
         ByteString key,
@@ -47,44 +50,72 @@ sealed class RestoredRange : IDisposable
     /// <summary>The ID of the last backup in the chain.</summary>
     string BackupId { get; }
 
-    /// <summary>Restores a key range from the backups of a plan.</summary>
+    /// <summary>Restores a key range from open backups.</summary>
     /// <param name="key">
     /// The start of the range. This argument and <paramref name="rangeEnd"/> have the same meaning as in etcd's
     /// RangeRequest.
     /// </param>
-    public static async Task<RestoredRange> OpenAsync(
-        RecoveryPlan plan,
+    public static Task<RestoredRange> CreateAsync(
+        UnpackedBackups unpacked,
         ByteString key,
         ByteString rangeEnd,
-        BackupReader reader,
+        ScratchSpace scratch,
+        CancellationToken cancellationToken
+    ) =>
+        Task.Factory.StartNew(
+            () => Create(unpacked, key, rangeEnd, scratch, cancellationToken),
+            cancellationToken,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+    static RestoredRange Create(
+        UnpackedBackups unpacked,
+        ByteString key,
+        ByteString rangeEnd,
         ScratchSpace scratch,
         CancellationToken cancellationToken
     )
     {
         var directory = scratch.PathOf($"restore-{Guid.NewGuid():N}");
-        using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
-        var space = scratch.Reserve(plan.Chain.Sum(backup => backup.PlainBytes));
+        List<IDisposable> space = [];
+        var unreserved = 0L;
         RocksEngine? engine = null;
         try
         {
             engine = RocksEngine.Open(directory, new());
             var backend = unpacked.History;
+            var range = BackendRange.Filter(
+                bucket => backend.Read(bucket).Select(pair => ThrowIfCanceled(pair, cancellationToken)),
+                key,
+                rangeEnd
+            );
             StateRestore.Run(
-                BackendRange.Filter(
-                    bucket => backend.Read(bucket).Select(pair => ThrowIfCanceled(pair, cancellationToken)),
-                    key,
-                    rangeEnd
-                ),
-                new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases, IsPartial = true },
+                bucket => bucket == BucketChunk.Rows ? range(bucket).Select(Reserve) : range(bucket),
+                new(BumpRevision: 0, MarkCompacted: false)
+                {
+                    FormerLeases = backend.FormerLeases,
+                    IsPartial = true,
+                    PartialRevision = unpacked.Plan.Until,
+                },
                 engine
             );
-            return new(directory, space, engine, plan, key, rangeEnd);
+            return new(directory, space, engine, unpacked.Plan, key, rangeEnd);
         }
         catch
         {
             engine?.Dispose();
             Remove(directory, space);
             throw;
+        }
+
+        BackendPair Reserve(BackendPair row)
+        {
+            if ((unreserved += row.Value.Length) < ReservationBytes)
+                return row;
+            space.Add(scratch.Reserve(unreserved));
+            unreserved = 0;
+            return row;
         }
     }
 
@@ -112,10 +143,10 @@ sealed class RestoredRange : IDisposable
         return pair;
     }
 
-    static void Remove(string directory, IDisposable space)
+    static void Remove(string directory, List<IDisposable> space)
     {
         if (Directory.Exists(directory))
             Directory.Delete(directory, recursive: true);
-        space.Dispose();
+        space.ForEach(reservation => reservation.Dispose());
     }
 }

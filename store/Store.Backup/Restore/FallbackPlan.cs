@@ -1,6 +1,5 @@
 using Store.Backup.Catalog;
 using Store.Backup.Format;
-using Store.Backup.Scratch;
 
 namespace Store.Backup.Restore;
 
@@ -11,38 +10,28 @@ namespace Store.Backup.Restore;
 public static class FallbackPlan
 {
     /// <summary>Finds the latest recovery point that does not depend on a damaged backup.</summary>
-    /// <param name="failed">The failed plan, whose chain was read successfully up to the damaged backup.</param>
     /// <param name="backups">All backups of the same cluster.</param>
-    /// <param name="scratch">Scratch space for one unpacked backup at a time.</param>
     /// <returns>The plan for the latest earlier recovery point, or <c>null</c> if none can be restored.</returns>
     public static async Task<RecoveryPlan?> FindAsync(
         RecoveryPlan failed,
         string damagedId,
         IReadOnlyCollection<Manifest> backups,
         BackupReader reader,
-        ScratchSpace scratch,
         CancellationToken cancellationToken
     )
     {
         var damaged = backups.Where(backup => backup.Id == damagedId).ToList();
-        var intact = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
+        HashSet<string> intact = [];
         while (failed.FindFallback(damaged, backups) is { } other)
         {
             try
             {
-                foreach (var backup in other.Chain.Except(intact).ToList())
-                {
-                    using var read = await UnpackedBackups.OpenAsync(
-                        other with
-                        {
-                            Chain = [backup],
-                        },
-                        reader,
-                        scratch,
-                        cancellationToken
-                    );
-                    intact.Add(backup);
-                }
+                foreach (var (backup, content) in UnpackedBackups.RequiredContents(other))
+                    if (!intact.Contains($"{backup.Id}/{content.FirstPart}"))
+                    {
+                        await reader.CheckAsync(backup, content, cancellationToken);
+                        intact.Add($"{backup.Id}/{content.FirstPart}");
+                    }
                 return other;
             }
             catch (BackupException e) when (e.BackupId is { } id)

@@ -3,7 +3,10 @@ using Store.Backup.Format;
 
 namespace Store.Backup.Restore;
 
-/// <summary>Selects the backups to restore from among all clusters at a location.</summary>
+/// <summary>
+/// Selects the backups to restore from among all clusters at a location. The content must have been expanded for the
+/// target with <see cref="BackupCatalog.ExpandAsync(CatalogContent, RecoveryTarget, CancellationToken)"/>.
+/// </summary>
 public static class RecoveryPlanner
 {
     /// <summary>
@@ -69,7 +72,12 @@ public static class RecoveryPlanner
             ?? throw new BackupException(BackupFailure.NotRecoverable, reason + DescribeUnusable(content));
         return
             target is not RecoveryTarget.Revision
-            && (FindUnusableAfter(content, plan, target) ?? FindGapAfter(own, plan, target)) is { } newer
+            && (
+                FindUnusableAfter(content, plan, target)
+                ?? FindUnusableInLog(content, plan, target)
+                ?? FindGapAfter(own, plan, target)
+            )
+                is { } newer
             ? throw new BackupException(
                 newer.Failure,
                 $"{newer.Message}. The latest usable recovery point is"
@@ -126,6 +134,29 @@ public static class RecoveryPlanner
                 || (target is RecoveryTarget.Latest && revisions.From == last && revisions.To > last)
             )
             && string.CompareOrdinal(BackupName.TimestampOf(id), until) <= 0
+        );
+    }
+
+    /// <summary>
+    /// Like <see cref="FindUnusableAfter"/> for the log, whose names have no time. Such a backup may be the one to
+    /// restore, unless a usable one before it is already too late.
+    /// </summary>
+    static BackupException? FindUnusableInLog(CatalogContent content, RecoveryPlan plan, RecoveryTarget target)
+    {
+        var (last, state) = (plan.Chain[^1], plan.State.Position);
+        var until = target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue;
+        var tooLate = content
+            .All.Where(backup => backup.History == last.History && backup.Position > state && backup.Time > until)
+            .MinBy(backup => backup.Position);
+        return content.Unusable.FirstOrDefault(problem =>
+            LogName.Parse(problem.ManifestName ?? "") is { } name
+            && (name.Directory, name.History) == (last.DirectoryPath, last.History)
+            && (name.From >= state || name.To > state)
+            && (
+                tooLate is null
+                || name.From < tooLate.Start
+                || (name.From == tooLate.Start && tooLate.Points[0].Time <= until)
+            )
         );
     }
 

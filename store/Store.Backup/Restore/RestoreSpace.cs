@@ -13,18 +13,19 @@ public static class RestoreSpace
     /// <param name="scratch">The directory for downloaded or unpacked files, or <c>null</c> if none is needed.</param>
     /// <param name="bytes">The size of the snapshot, or the total size of the backups to restore.</param>
     /// <exception cref="BackupException">There is not enough free space.</exception>
-    public static void Require(string dataDirectory, string? scratch, long bytes)
+    /// <param name="scratchBytes">The size of those files, if it differs.</param>
+    public static void Require(string dataDirectory, string? scratch, long bytes, long? scratchBytes = null)
     {
         var state = StateBytes(bytes);
         var disk = Volume.ForPath(dataDirectory);
         if (scratch is null)
             Require(disk, state, bytes);
         else if (Volume.ForPath(scratch) is var other && other.IsSameAs(disk))
-            Require(disk, bytes + state, bytes);
+            Require(disk, (scratchBytes ?? bytes) + state, bytes);
         else
         {
             Require(disk, state, bytes);
-            Require(other, bytes, bytes);
+            Require(other, scratchBytes ?? bytes, bytes);
         }
     }
 

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Scratch;
+using Store.Protocol.Backup;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 using Store.Storage;
@@ -10,24 +12,32 @@ using Store.Storage.Import;
 namespace Store.Backup.Restore;
 
 /// <summary>
-/// A chain of backups that has been unpacked and opened as the backend at one revision. Disposing it deletes the files.
+/// A chain of backups that is open as the backend at one revision. Backups of feature level 1 are unpacked into files,
+/// which disposing deletes. Later ones are downloaded while they are read, so reading can report damage too.
 /// </summary>
 public sealed class UnpackedBackups : IDisposable
 {
-    readonly ScratchSpace scratch;
-    readonly string name = $"restore-{Guid.NewGuid():N}";
-    readonly List<ScratchFile> files = [];
-    readonly List<SnapshotArchive> archives = [];
-    readonly List<Unpacked> chain = [];
+    /// <summary>A file needs buffers for whole parts, and a later snapshot only its index.</summary>
+    const int ParallelFiles = 4,
+        ParallelIndexes = 32;
 
-    /// <summary>An open snapshot file.</summary>
-    /// <param name="Earlier">The states that the file has before its last one, oldest first.</param>
-    sealed record Unpacked(ChainLink Link, Position Position, IReadOnlyList<Position> Earlier);
+    readonly ScratchSpace scratch;
+    readonly long unpackedBytes;
+    readonly string name = $"restore-{Guid.NewGuid():N}";
+    readonly ConcurrentStack<IDisposable> owned = [];
+    List<Unpacked> chain = [];
+    readonly List<IndexedBlock> selected = [];
+    RowReader? rows;
+
+    /// <summary>An open snapshot.</summary>
+    /// <param name="Earlier">The states that it has before its last one, oldest first.</param>
+    sealed record Unpacked(ChainLink Link, Position Position, IReadOnlyList<Position> Earlier, BlockContent? Blocks);
 
     UnpackedBackups(ScratchSpace scratch, RecoveryPlan plan)
     {
         this.scratch = scratch;
         Plan = plan;
+        unpackedBytes = ScratchBytesOf(plan);
     }
 
     public RecoveryPlan Plan { get; }
@@ -35,7 +45,7 @@ public sealed class UnpackedBackups : IDisposable
     string DirectoryPath => scratch.PathOf(name);
 
     /// <summary>
-    /// The backend at the plan's revision. It reads from the archives and must not be used after disposal.
+    /// The backend at the plan's revision. It must not be used after disposal.
     /// </summary>
     public BackendChain Backend => new(Links(), new(Plan.Until));
 
@@ -74,21 +84,33 @@ public sealed class UnpackedBackups : IDisposable
         return links;
     }
 
-    /// <summary>Downloads and opens the backups of a plan.</summary>
-    /// <param name="scratch">The scratch space in which a directory is created for the unpacked content.</param>
+    /// <summary>Returns the size of the files that a plan's backups of feature level 1 unpack to.</summary>
+    public static long ScratchBytesOf(RecoveryPlan plan) =>
+        plan.Chain.Where(backup => !backup.IsStreamed).Sum(backup => backup.PlainBytes);
+
+    /// <summary>Opens the backups of a plan.</summary>
+    /// <param name="scratch">The scratch space in which a directory is created for unpacked files.</param>
     public static async Task<UnpackedBackups> OpenAsync(
         RecoveryPlan plan,
         BackupReader reader,
         ScratchSpace scratch,
+        CancellationToken cancellationToken
+    ) => await OpenAsync(plan, reader, scratch, onlyKey: default, cancellationToken);
+
+    /// <param name="onlyKey">A key to which the rows may be limited, or nothing for all rows.</param>
+    internal static async Task<UnpackedBackups> OpenAsync(
+        RecoveryPlan plan,
+        BackupReader reader,
+        ScratchSpace scratch,
+        ReadOnlyMemory<byte> onlyKey,
         CancellationToken cancellationToken
     )
     {
         var unpacked = new UnpackedBackups(scratch, plan);
         try
         {
-            PrivateFile.CreateDirectory(unpacked.DirectoryPath);
-            foreach (var (backup, content) in RequiredContents(plan))
-                await unpacked.UnpackAsync(backup, content, reader, cancellationToken);
+            await unpacked.OpenAllAsync(reader, cancellationToken);
+            unpacked.SelectRows(reader, onlyKey, cancellationToken);
             return unpacked;
         }
         catch
@@ -97,6 +119,13 @@ public sealed class UnpackedBackups : IDisposable
             throw;
         }
     }
+
+    /// <summary>
+    /// Returns a revision after which more than a number of blocks have the selected rows, or <c>null</c> if there is
+    /// none. Each of them has a row, unless a filter has erred.
+    /// </summary>
+    internal long? RevisionBeforeLastBlocks(long count) =>
+        selected.Count > count ? selected[^((int)count + 1)].FirstRevision - 1 : null;
 
     /// <summary>
     /// Returns the snapshot files that a plan requires. A backup that was created by concatenating incremental backups
@@ -133,36 +162,86 @@ public sealed class UnpackedBackups : IDisposable
         ];
     }
 
-    async Task UnpackAsync(
+    async Task OpenAllAsync(BackupReader reader, CancellationToken cancellationToken)
+    {
+        var required = RequiredContents(Plan).ToList();
+        var opened = new Unpacked[required.Count];
+        var hasFiles = required.Exists(each => !each.Backup.IsStreamed);
+        if (hasFiles)
+            PrivateFile.CreateDirectory(DirectoryPath);
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = hasFiles ? ParallelFiles : ParallelIndexes,
+            CancellationToken = cancellationToken,
+        };
+        // The newest backups come first, because a merge may soon remove them.
+        await Parallel.ForEachAsync(required.Index().Reverse(), options, async (each, token) =>
+        {
+            var (backup, content) = each.Item;
+            var blocks = backup.IsStreamed ? await BlockContent.OpenAsync(reader, backup, content, token) : null;
+            var read = blocks is null
+                ? (await UnpackAsync(backup, content, reader, token)).Read
+                : ReaderOf(blocks, cancellationToken);
+            opened[each.Index] = new(
+                new(read, new(content.To)),
+                content.Position,
+                EarlierStatesOf(backup, content),
+                blocks
+            );
+        });
+        chain = [.. opened];
+    }
+
+    Func<string, IEnumerable<BackendPair>> ReaderOf(BlockContent blocks, CancellationToken cancellationToken) =>
+        bucket => bucket == BucketChunk.Rows ? rows!.Read(blocks) : blocks.Read(bucket, cancellationToken);
+
+    /// <summary>Skips the blocks that an earlier snapshot covers, that follow the plan, or that lack the key.</summary>
+    void SelectRows(BackupReader reader, ReadOnlyMemory<byte> onlyKey, CancellationToken cancellationToken)
+    {
+        var hash = KeyFilter.HashOf(onlyKey.Span);
+        List<BlockRange> ranges = [];
+        var reached = 0L;
+        foreach (var each in chain)
+        {
+            ranges.AddRange(each.Blocks?.RangesOf(IsSelected) ?? []);
+            reached = Math.Max(reached, each.Position.Revision);
+        }
+        selected.AddRange(ranges.SelectMany(range => range.Content.Blocks.Skip(range.First).Take(range.Count)));
+        owned.Push(rows = new(ranges, reader.Advanced, cancellationToken));
+        if (!onlyKey.IsEmpty)
+            chain =
+            [
+                .. chain.Where((each, i) => i == 0 || i == chain.Count - 1 || HasRows(each) || HasRows(chain[i - 1])),
+            ];
+
+        // The timestamp of a snapshot's last revisions is in the next one, so that stays as well.
+        bool HasRows(Unpacked snapshot) => snapshot.Blocks is null || rows.HasRows(snapshot.Blocks);
+
+        bool IsSelected(IndexedBlock block) =>
+            block.Bucket == BucketChunk.Rows
+            && block.LastRevision > reached
+            && block.FirstRevision <= Plan.Until
+            && (onlyKey.IsEmpty || KeyFilter.MayContain(block.Filter.Span, hash));
+    }
+
+    async Task<SnapshotArchive> UnpackAsync(
         Manifest backup,
         BackupContent content,
         BackupReader reader,
         CancellationToken cancellationToken
     )
     {
-        try
-        {
-            if (!ManifestValidator.IsBackupId(content.Id))
-                throw new BackupException(
-                    BackupFailure.Damaged,
-                    $"backup {backup.Id} refers to the invalid content ID {content.Id}"
-                );
-            var file = new ScratchFile(
-                scratch,
-                Path.Combine(name, content.Id + ".db"),
-                backup.PlainBytesOf(content),
-                totalBytes: Plan.Chain.Sum(each => each.PlainBytes)
-            );
-            files.Add(file);
-            await reader.ReadAsync(backup, content, file.Path, cancellationToken);
-            var archive = Open(backup, file.Path);
-            archives.Add(archive);
-            chain.Add(new(new(archive.Read, new(content.To)), content.Position, EarlierStatesOf(backup, content)));
-        }
-        catch (BackupException e) when (e.Failure == BackupFailure.Damaged)
-        {
-            throw new BackupException(e.Failure, e.Message, e) { BackupId = backup.Id };
-        }
+        var file = new ScratchFile(
+            scratch,
+            Path.Combine(name, $"{Guid.NewGuid():N}.db"),
+            backup.PlainBytesOf(content),
+            totalBytes: unpackedBytes
+        );
+        owned.Push(file);
+        await reader.SaveAsync(backup, content, file.Path, cancellationToken);
+        var archive = Open(backup, file.Path);
+        owned.Push(archive);
+        return archive;
     }
 
     static SnapshotArchive Open(Manifest backup, string path)
@@ -173,16 +252,17 @@ public sealed class UnpackedBackups : IDisposable
         }
         catch (StorageException e)
         {
-            throw new BackupException(BackupFailure.Damaged, $"cannot open backup {backup.Id}: {e.Message}", e);
+            throw new BackupException(BackupFailure.Damaged, $"cannot open backup {backup.Id}: {e.Message}", e)
+            {
+                BackupId = backup.Id,
+            };
         }
     }
 
     public void Dispose()
     {
-        foreach (var archive in archives)
-            archive.Dispose();
-        foreach (var file in files)
-            file.Dispose();
+        while (owned.TryPop(out var resource))
+            resource.Dispose();
         if (Directory.Exists(DirectoryPath))
             Directory.Delete(DirectoryPath, recursive: true);
     }

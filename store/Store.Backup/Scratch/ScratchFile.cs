@@ -5,8 +5,7 @@ namespace Store.Backup.Scratch;
 
 /// <summary>
 /// A temporary file that is kept in memory if it is small and on disk otherwise. Without in-memory files, every
-/// incremental backup would be written to disk twice just to be verified. Those writes would delay the member's WAL
-/// writes if the agent and the member share a disk.
+/// merge at feature level 1 would write plaintext to disk, and delay the WAL writes of a member on the same disk.
 /// </summary>
 sealed class ScratchFile : IDisposable
 {

@@ -1,3 +1,5 @@
+using Store.Storage.Files;
+
 namespace Store.Backup.Scratch;
 
 /// <summary>
@@ -16,7 +18,7 @@ public sealed class ScratchSpace(string directory, long? maxBytes = null)
     public string PathOf(string name) => Path.Combine(directory, name);
 
     /// <summary>Reserves space until the result is disposed.</summary>
-    /// <exception cref="BackupException">The reservation would exceed the limit.</exception>
+    /// <exception cref="BackupException">The reservation would exceed the limit or the free space.</exception>
     public IDisposable Reserve(long bytes)
     {
         lock (gate)
@@ -25,8 +27,14 @@ public sealed class ScratchSpace(string directory, long? maxBytes = null)
                 throw new BackupException(
                     BackupFailure.Full,
                     $"{directory}: {MiB(bytes)} of scratch space is required, but only {MiB(limit - reserved)} of"
-                        + $" {MiB(limit)} is available; raise --scratch-limit (spec.backup.scratchSize) to four times"
+                        + $" {MiB(limit)} is available; raise --scratch-limit (spec.backup.scratchSize) to three times"
                         + $" the size of the database"
+                );
+            if (Volume.ForPath(directory).FreeBytes is var free && bytes > free)
+                throw new BackupException(
+                    BackupFailure.Full,
+                    $"{directory}: {MiB(bytes)} of scratch space is required, but only {MiB(free)} is free; give"
+                        + $" --scratch-dir room for three times the size of the database"
                 );
             reserved += bytes;
         }

@@ -69,7 +69,10 @@ public static class AgentProcess
                         new VerificationLoop(options, services, state, Time, logger).RunAsync,
                         loopCancellation
                     ),
-                    RunThenCancelAsync(new QueryLoop(services, state, Time, logger).RunAsync, loopCancellation),
+                    RunThenCancelAsync(
+                        new QueryLoop(options, services, state, Time, logger).RunAsync,
+                        loopCancellation
+                    ),
                     RunThenCancelAsync(services.WatchKeyFileAsync, loopCancellation)
                 );
                 if (!stopping.IsCancellationRequested)
@@ -100,7 +103,7 @@ public static class AgentProcess
     {
         try
         {
-            var services = new AgentServices(options, version, Time);
+            var services = AgentServices.Open(options, version, Time);
             state.Reset(services.Location, services.Reader.Recipient, services.KeyId);
             return services;
         }
@@ -176,7 +179,7 @@ public static class AgentProcess
             case "/status":
                 http.Response.ContentType = "application/json";
                 return http.Response.WriteAsync(JsonSerializer.Serialize(state.Status, StatusJson.Default.AgentStatus));
-            case FullBackupEndpoint.Path when HttpMethods.IsPost(http.Request.Method):
+            case FullBackupEndpoint.Path or FullBackupEndpoint.ReleasePath when HttpMethods.IsPost(http.Request.Method):
                 return options.Member.CertFile is null
                     ? FullBackupEndpoint.HandleAsync(http, state, options.Member, options.RequestToken)
                     : FullBackupEndpoint.RejectAsync(http);

@@ -85,7 +85,10 @@ static class ControlEndpoint
 
     static Task RespondAsync(HttpContext http, AgentState state, MemberOptions member)
     {
-        if (http.Request.Path.Value == FullBackupEndpoint.Path && HttpMethods.IsPost(http.Request.Method))
+        if (
+            http.Request.Path.Value is FullBackupEndpoint.Path or FullBackupEndpoint.ReleasePath
+            && HttpMethods.IsPost(http.Request.Method)
+        )
             return FullBackupEndpoint.HandleAsync(http, state, member);
         http.Response.StatusCode = StatusCodes.Status404NotFound;
         return http.Response.WriteAsync("404 page not found\n");

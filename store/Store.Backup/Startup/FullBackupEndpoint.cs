@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Store.Backup.Format;
 using Store.Backup.Monitoring;
 using Store.Client;
 
@@ -14,41 +15,26 @@ namespace Store.Backup.Startup;
 /// caller sends <c>Authorization: HMAC HEX</c>, where HEX is the HMAC-SHA256 of "full after ID" keyed with the
 /// password. The password itself is never sent. An agent without a password can use a token in the same way. The token
 /// prevents clients that scrape metrics on the same port from triggering an unlimited number of backups.
+/// <para>
+/// With <c>keep=NAME</c>, the backup is kept until <c>POST /release?keep=NAME</c>, whose signature covers "release
+/// NAME". The header <c>X-Keep-Signature</c> signs "keep NAME" separately, so that agents of 0.1.0 accept the request.
+/// </para>
 /// </summary>
 static class FullBackupEndpoint
 {
-    public const string Path = "/full";
+    public const string Path = "/full",
+        ReleasePath = "/release";
 
     const string Scheme = "HMAC ",
-        Accepted = "a full backup will be taken, unless a full backup newer than the specified one already exists";
+        KeepSignature = "X-Keep-Signature";
 
-    /// <summary>Authorizes and records a request for a full backup.</summary>
+    /// <summary>Authorizes and records a request.</summary>
     /// <param name="token">
     /// The shared secret to use if the agent has no password, or <c>null</c> if no secret is required.
     /// </param>
     public static Task HandleAsync(HttpContext http, AgentState state, MemberOptions member, string? token = null)
     {
-        var after = http.Request.Query["after"].ToString();
-        // Reject browser requests, because any website could otherwise send one through the browser of a user who can
-        // reach the agent.
-        var isFromBrowser = http.Request.Headers.Origin.Count > 0 || http.Request.Headers["Sec-Fetch-Site"].Count > 0;
-        var (code, message) = isFromBrowser
-            ? (StatusCodes.Status403Forbidden, "backup requests from web browsers are not allowed")
-            : Authorize(after, http.Request.Headers.Authorization.ToString(), member, token);
-        // Without the "after" query parameter, any existing full backup would satisfy the request.
-        if (code == StatusCodes.Status202Accepted && !http.Request.Query.ContainsKey("after"))
-        {
-            code = StatusCodes.Status400BadRequest;
-            message =
-                "the 'after' parameter is required: use /full?after=ID, where ID is the value of lastFull.id in the"
-                + " /status response";
-        }
-        if (code == StatusCodes.Status202Accepted)
-        {
-            state.RequestFull(after, TimeProvider.System.GetUtcNow());
-            if (http.Request.Query["verify"] is [{ } full])
-                state.BackupToVerify = full;
-        }
+        var (code, message) = Authorize(http.Request, member, token) ?? Record(http.Request, state);
         http.Response.StatusCode = code;
         return http.Response.WriteAsync(message + "\n");
     }
@@ -62,24 +48,69 @@ static class FullBackupEndpoint
         );
     }
 
-    static (int Code, string Message) Authorize(string after, string authorization, MemberOptions member, string? token)
+    static (int Code, string Message) Record(HttpRequest request, AgentState state)
     {
+        string? hold = request.Query["keep"];
+        if (request.Path == ReleasePath || hold is not null)
+        {
+            if (hold is null || !BackupName.IsValidHold(hold))
+                return (
+                    StatusCodes.Status400BadRequest,
+                    "the 'keep' parameter must be a name of up to 100 lowercase letters, digits, dots and hyphens"
+                );
+            if (request.Path == ReleasePath)
+            {
+                state.Request(requests => requests.WithRelease(hold));
+                return (StatusCodes.Status202Accepted, "the hold will be released");
+            }
+        }
+        // Without the "after" query parameter, any existing full backup would satisfy the request.
+        if (!request.Query.TryGetValue("after", out var after))
+            return (
+                StatusCodes.Status400BadRequest,
+                "the 'after' parameter is required: use /full?after=ID, where ID is the value of lastFull.id in the"
+                    + " /status response"
+            );
+        state.RequestFull(after.ToString(), TimeProvider.System.GetUtcNow(), hold);
+        if (request.Query["verify"] is [{ } full])
+            state.BackupToVerify = full;
+        return (
+            StatusCodes.Status202Accepted,
+            "a full backup will be taken, unless a full backup newer than the specified one already exists"
+        );
+    }
+
+    /// <summary>Returns the response to a request that is not allowed, or <c>null</c> if it is.</summary>
+    static (int Code, string Message)? Authorize(HttpRequest request, MemberOptions member, string? token)
+    {
+        // Reject browser requests, because any website could otherwise send one through the browser of a user who can
+        // reach the agent.
+        if (request.Headers.Origin.Count > 0 || request.Headers["Sec-Fetch-Site"].Count > 0)
+            return (StatusCodes.Status403Forbidden, "backup requests from web browsers are not allowed");
         try
         {
             if ((member.ReadPassword() ?? token) is not { } secret)
-                return (StatusCodes.Status202Accepted, Accepted);
-            var expected = HMACSHA256.HashData(
-                Encoding.UTF8.GetBytes(secret),
-                Encoding.UTF8.GetBytes($"full after {after}")
-            );
-            return
-                authorization.StartsWith(Scheme, StringComparison.Ordinal)
-                && CryptographicOperations.FixedTimeEquals(
-                    Encoding.ASCII.GetBytes(Convert.ToHexStringLower(expected)),
-                    Encoding.ASCII.GetBytes(authorization[Scheme.Length..])
-                )
-                ? (StatusCodes.Status202Accepted, Accepted)
+                return null;
+            var (authorization, hold) = (request.Headers.Authorization.ToString(), request.Query["keep"]);
+            var isSigned =
+                request.Path == ReleasePath
+                    ? Signs(authorization, Scheme, $"release {hold}")
+                    : Signs(authorization, Scheme, $"full after {request.Query["after"]}")
+                        && (hold.Count == 0 || Signs(request.Headers[KeepSignature].ToString(), "", $"keep {hold}"));
+            return isSigned
+                ? null
                 : (StatusCodes.Status401Unauthorized, "the request is not signed with the agent's password");
+
+            bool Signs(string header, string scheme, string text) =>
+                CryptographicOperations.FixedTimeEquals(
+                    Encoding.ASCII.GetBytes(header),
+                    Encoding.ASCII.GetBytes(
+                        scheme
+                            + Convert.ToHexStringLower(
+                                HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(text))
+                            )
+                    )
+                );
         }
         catch (ClientException e)
         {

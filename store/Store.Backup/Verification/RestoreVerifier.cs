@@ -21,8 +21,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
 
     /// <summary>Runs a restore verification.</summary>
     /// <param name="reference">
-    /// A backup that was taken for this verification and includes the member's hash. The hashes are compared at this
-    /// backup's revision, even if the latest backup ends at a different revision. The exception is when a later full
+    /// A manifest with the member's hash of a state that has been backed up. The hashes are compared at this
+    /// manifest's revision, even if the latest backup ends at a different revision. The exception is when a later full
     /// backup lacks the history that the hash covers.
     /// </param>
     public async Task<VerificationResult> RunAsync(
@@ -52,7 +52,9 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
             && reference.To <= plan.Until
                 ? reference
             : null;
-        return Result(plan.Until, compared is not null, await FindProblemAsync(plan, compared, cancellationToken));
+        // The storage engine can block on a failing disk, which must not keep the agent from stopping.
+        var problem = await FindProblemAsync(plan, compared, cancellationToken).WaitAsync(cancellationToken);
+        return Result(plan.Until, compared is not null, problem);
     }
 
     async Task<string?> FindProblemAsync(RecoveryPlan plan, Manifest? compared, CancellationToken cancellationToken)
@@ -60,9 +62,25 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         var directory = scratch.PathOf($"verification-{plan.Chain[^1].Id}");
         try
         {
-            using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
-            using var space = scratch.Reserve(plan.Chain.Sum(backup => backup.PlainBytes));
-            return await Task.Run(() => Restore(unpacked, directory, compared, cancellationToken), cancellationToken);
+            var cache = new PartCache(Path.Combine(directory, "parts"), keepsAll: false);
+            using var space = scratch.Reserve(
+                plan.Chain.Sum(backup => backup.PlainBytes) + cache.MissingBytes(plan.Chain)
+            );
+            using var unpacked = await UnpackedBackups.OpenAsync(
+                plan,
+                reader with
+                {
+                    Cache = cache,
+                },
+                scratch,
+                cancellationToken
+            );
+            return await Task.Factory.StartNew(
+                () => Restore(unpacked, Path.Combine(directory, "data"), compared, cancellationToken),
+                cancellationToken,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
         }
         catch (Exception e) when (e is BackupException { Failure: BackupFailure.Damaged } or BackendFormatException)
         {

@@ -23,6 +23,9 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     /// <summary>Whether each millisecond for which a permit is held delays its client like one more request.</summary>
     public bool ChargesTime { get; init; }
 
+    /// <summary>The number of permits that have been released, as a measure of activity.</summary>
+    public long Released { get; private set; }
+
     /// <summary>The maximum capacity that one client can hold.</summary>
     public long Budget => limits.PerClient;
 
@@ -144,6 +147,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     {
         lock (gate)
         {
+            Released++;
             if (permit.Holder is { } holder)
                 preemption.Remove(holder);
             queue.Release(permit.Share, permit.Cost, Milliseconds - permit.GrantedAt);

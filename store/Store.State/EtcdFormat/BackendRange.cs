@@ -3,10 +3,7 @@ using Store.State.Mvcc;
 
 namespace Store.State.EtcdFormat;
 
-/// <summary>
-/// Filters a backend to the keys of one range. Rows of other keys are kept with empty values, so that the revision
-/// sequence has no gaps.
-/// </summary>
+/// <summary>Selects the rows of a backend by their keys. See <see cref="RestoreOptions.IsPartial"/>.</summary>
 public static class BackendRange
 {
     /// <summary>Returns a bucket reader that is filtered to a key range.</summary>
@@ -26,18 +23,16 @@ public static class BackendRange
             bucket != BackendKeys.Key
                 ? read(bucket)
                 : read(bucket)
-                    .Select(pair =>
-                        pair.Value.IsEmpty || new KeyRange(key.Span, rangeEnd.Span).Contains(KeyOf(pair))
-                            ? pair
-                            : pair with
-                            {
-                                Value = default,
-                            }
-                    );
+                    .Where(row => !row.Value.IsEmpty && new KeyRange(key.Span, rangeEnd.Span).Contains(KeyOf(row)));
 
-    static ReadOnlySpan<byte> KeyOf(BackendPair pair)
+    /// <summary>Validates a pair of the bucket of key rows, and returns the key that it changes.</summary>
+    /// <exception cref="BackendFormatException">The row is malformed.</exception>
+    public static ReadOnlySpan<byte> KeyOf(BackendPair row)
     {
-        var (id, tombstone) = BackendKeys.ReadRevision(pair.Key.Span);
-        return BackendRows.Fields(id, tombstone, pair.Value.Span).Key;
+        var (id, tombstone) = BackendKeys.ReadRevision(row.Key.Span);
+        return BackendRows.Fields(id, tombstone, row.Value.Span).Key;
     }
+
+    /// <inheritdoc cref="KeyOf" path="/exception"/>
+    public static long RevisionOf(BackendPair row) => BackendKeys.ReadRevision(row.Key.Span).Id.Main.Value;
 }

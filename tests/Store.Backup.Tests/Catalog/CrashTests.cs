@@ -111,13 +111,13 @@ public sealed class CrashTests
         foreach (var manifest in listed)
         {
             for (var number = 0; number < manifest.Parts.Length; number++)
-                Assert.True(left.Objects.ContainsKey(BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number)));
+                Assert.True(left.Objects.ContainsKey(BackupName.Locate(manifest, number).Name));
         }
         var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken);
         Assert.Equal(backups.Machine.Dump(latest.View.Revision.Value), latest.Dump());
 
         await backups.Catalog.CollectGarbageAsync(BackedUpMachine.DirectoryPath, OrphanTracker.None, cancellationToken);
-        Assert.Equal(listed.Sum(manifest => 1 + manifest.Parts.Length), left.Objects.Count);
+        Assert.Equal(listed.Sum(manifest => manifest.Parts.Length + (manifest.IsInLog ? 0 : 1)), left.Objects.Count);
         await backups.TakeNextAsync(cancellationToken);
         Assert.Equal(
             backups.Machine.Dump(),
@@ -161,12 +161,12 @@ public sealed class CrashTests
             Object("aa/parts/20261127T203400Z-00000002/00000"),
             Object("aa/backups/x.json.9.tmp"),
         ];
-        Assert.Empty(grace.Expired(BackupCatalog.FindOrphans(objects)));
+        Assert.Empty(grace.Expired(Orphans.Find(objects, new([], []))));
         clock.Advance(TimeSpan.FromHours(6));
         objects.Add(Object("aa/parts/20261127T203400Z-00000003/00000"));
         Assert.Equal(
             ["aa/parts/20261127T203400Z-00000002/00000", "aa/backups/x.json.9.tmp"],
-            grace.Expired(BackupCatalog.FindOrphans(objects))
+            grace.Expired(Orphans.Find(objects, new([], [])))
         );
     }
 }

@@ -1,7 +1,7 @@
 using System.Text;
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
+using Store.Backup.Planning;
 using Store.Backup.Restore;
 using Xunit;
 
@@ -67,12 +67,7 @@ public sealed class DamageTests
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
         using var backups = await TwoChainsAsync(target, cancellationToken);
-        Task<int> InspectAsync() =>
-            backups.Catalog.CollectGarbageAsync(
-                BackedUpMachine.DirectoryPath,
-                new(TimeSpan.MaxValue, TimeProvider.System),
-                cancellationToken
-            );
+        Task InspectAsync() => backups.Catalog.CheckPartsAsync(BackedUpMachine.DirectoryPath, cancellationToken);
         async Task<CatalogContent> ReadAsync() =>
             await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
         await InspectAsync();
@@ -120,7 +115,12 @@ public sealed class DamageTests
         Assert.EndsWith("specify revision 3", rejected, StringComparison.Ordinal);
         Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancellationToken)).Dump());
         // The parts of the damaged backup are not garbage collected, because an administrator may want to inspect them.
-        Assert.Empty(BackupCatalog.FindOrphans(await target.ListAsync("", cancellationToken)));
+        Assert.Empty(
+            Orphans.Find(
+                await target.ListAsync("", cancellationToken),
+                await backups.Catalog.ReadAsync("", cancellationToken)
+            )
+        );
     }
 
     /// <summary>
@@ -327,12 +327,7 @@ public sealed class DamageTests
         var plan = RecoveryPlanner.Find(content, null, new RecoveryTarget.Latest());
         try
         {
-            using var unpacked = await UnpackedBackups.OpenAsync(
-                plan,
-                reader,
-                backups.Scratch,
-                TestContext.Current.CancellationToken
-            );
+            await reader.CheckAsync(plan, TestContext.Current.CancellationToken);
             return plan.Until;
         }
         catch (BackupException e) when (e.BackupId is { } damaged)
@@ -343,7 +338,6 @@ public sealed class DamageTests
                     damaged,
                     content.Backups,
                     reader,
-                    backups.Scratch,
                     TestContext.Current.CancellationToken
                 )
             )?.Until;

@@ -1,6 +1,6 @@
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
+using Store.Backup.Planning;
 using Store.Backup.Restore;
 using Store.Backup.Verification;
 using Xunit;

@@ -1,7 +1,7 @@
-using Store.Backup.Backups;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Members;
+using Store.Backup.Planning;
 using Xunit;
 using static Store.Backup.Tests.TestManifests;
 
@@ -118,7 +118,7 @@ public sealed class NextBackupTests
     {
         var (older, old, request) = (Full(90), Full(100, at: 1), new FullBackupRequest(Full(100, at: 1).Id, Time(1.5)));
         bool StartsFullBackup(FullBackupRequest request, double at, params Manifest[] backups) =>
-            NextBackup.Decide(backups, Member(1, 100), Schedule, Time(at), isFullInProgress: false, null, request)
+            NextBackup.Decide(backups, Member(1, 100), Schedule, Time(at), isFullInProgress: false, null, [request])
             is NextBackup.Full;
         Assert.True(StartsFullBackup(request, 2, older, old));
         Assert.False(StartsFullBackup(request, 2, older, old, Full(100, at: 1.7)));
@@ -136,7 +136,7 @@ public sealed class NextBackupTests
         var (full, ahead) = (Full(100), Incremental(100, 110, at: 0.05));
         Assert.Equal(new NextBackup.Incremental(ahead), Decide(Member(1, 111), 3, full, ahead));
         NextBackup DecideWithRequest(double at, FullBackupRequest request, params Manifest[] backups) =>
-            NextBackup.Decide(backups, Member(1, 100), Schedule, Time(at), isFullInProgress: false, null, request);
+            NextBackup.Decide(backups, Member(1, 100), Schedule, Time(at), isFullInProgress: false, null, [request]);
         foreach (var at in new[] { 1.05, 9 })
         {
             var future = Full(100, at) with { Sequence = 1 };

@@ -1,6 +1,5 @@
 using Store.Backup.Catalog;
 using Store.Backup.Format;
-using Store.Backup.Loops;
 using Xunit;
 using static Store.Backup.Tests.TestManifests;
 
@@ -93,7 +92,7 @@ public sealed class RetentionTests
         );
         Assert.Equal(
             expired,
-            BackupCleanup.Expired(content, new(0, Hourly: 1, Daily: 0, Weekly: 0, MinFullBackups: 1)).Count
+            Retention.Expired(content, new(0, Hourly: 1, Daily: 0, Weekly: 0, MinFullBackups: 1)).Count
         );
     }
 

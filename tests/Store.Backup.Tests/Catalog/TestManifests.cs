@@ -23,7 +23,7 @@ static class TestManifests
     static Manifest Of(BackupKind kind, long from, long to, double at, long compacted) =>
         new()
         {
-            FeatureLevel = Protocol.FeatureLevels.Newest,
+            FeatureLevel = Protocol.FeatureLevels.First,
             Id = BackupName.NewId(Time(at), (uint)to),
             History = "history",
             Kind = kind,
@@ -37,7 +37,7 @@ static class TestManifests
             RevisionChecksum = 0,
             Points = [new(to, Time(at))],
             PlainBytes = 3,
-            Parts = [new(3, 3, "00")],
+            Parts = [new(3, 3, new('0', 64))],
             Version = "test",
         };
 }

@@ -176,7 +176,7 @@ public sealed class EncryptionGuardTests : IDisposable
     {
         published++;
         var manifest = TestManifests.Full(published, at: published) with { Incarnation = set, KeyId = key?.Id };
-        await new BackupCatalog(target, key).PublishAsync(manifest, Token);
+        await new BackupCatalog(target, key).PublishAsync(manifest, lastPart: default, Token);
         return manifest;
     }
 

@@ -30,7 +30,7 @@ public sealed class PlaintextRetentionTests : IDisposable
         for (var day = 1; day <= today; day++)
             await (day < 3 ? PublishAsync(day, key: null, sequence: 40 + day) : PublishAsync(day, Key, day - 2));
         var last = TestManifests.Incremental(2, 3, at: 3 * 24 - 1) with { History = "plaintext", Sequence = 42 };
-        await new BackupCatalog(location, null).PublishAsync(last, Token);
+        await new BackupCatalog(location, null).PublishAsync(last, lastPart: default, Token);
         Assert.Equal(expected, await ExpiredAsync());
     }
 
@@ -42,7 +42,7 @@ public sealed class PlaintextRetentionTests : IDisposable
         await PublishAsync(day: 9, Key, sequence: 3);
         await PublishAsync(day: 5, key: null, sequence: 1);
         var forged = TestManifests.Full(6, at: 6 * 24) with { Id = first.Id, History = "plaintext" };
-        await new BackupCatalog(location, null).PublishAsync(forged, Token);
+        await new BackupCatalog(location, null).PublishAsync(forged, lastPart: default, Token);
         Assert.Equal("5", await ExpiredAsync());
     }
 
@@ -62,7 +62,7 @@ public sealed class PlaintextRetentionTests : IDisposable
     {
         await AddKeyAsync();
         var behind = TestManifests.Incremental(2, 3, at: 8 * 24) with { History = "plaintext" };
-        await new BackupCatalog(location, null).PublishAsync(behind, Token);
+        await new BackupCatalog(location, null).PublishAsync(behind, lastPart: default, Token);
         Assert.Equal("", await ExpiredAsync());
     }
 
@@ -76,7 +76,7 @@ public sealed class PlaintextRetentionTests : IDisposable
             Forks = [new("encrypted", Shared: default, IsClone: true)],
             KeyId = Key.Id,
         };
-        await new BackupCatalog(location, Key).PublishAsync(clone, Token);
+        await new BackupCatalog(location, Key).PublishAsync(clone, lastPart: default, Token);
         Assert.Equal("", await ExpiredAsync());
     }
 
@@ -117,7 +117,7 @@ public sealed class PlaintextRetentionTests : IDisposable
             Sequence = sequence,
             KeyId = key?.Id,
         };
-        await new BackupCatalog(location, key).PublishAsync(manifest, Token);
+        await new BackupCatalog(location, key).PublishAsync(manifest, lastPart: default, Token);
         return manifest;
     }
 

@@ -165,5 +165,5 @@ public sealed class PartTests
     }
 
     static byte[] Decode(byte[] part, BackupKey? key, string backup, int number) =>
-        [.. PartCodec.Decode(part, key?.DataKeys.ForWriting(), backup, number).SelectMany(piece => piece.ToArray())];
+        PartCodec.Decode(part, key?.DataKeys.ForWriting(), backup, number).Memory.ToArray();
 }

@@ -515,9 +515,8 @@ public sealed class AgentTests : IDisposable
         )
         {
             Assert.NotNull(RecoveryPlan.Find(listed.Backups, new RecoveryTarget.Revision(manifest.To), out _));
-            var path = Path.Combine(directory.FullName, "read");
             foreach (var content in manifest.Contents)
-                await new BackupReader(target, null).ReadAsync(manifest, content, path, cancellationToken);
+                await new BackupReader(target, null).CheckAsync(manifest, content, cancellationToken);
         }
 
         written = await PutAsync(cluster[0], "key-7", "last", cancellationToken);
@@ -599,7 +598,9 @@ public sealed class AgentTests : IDisposable
             .EnumerateFiles(Location, "*", SearchOption.AllDirectories)
             .Select(file => new StoredObject(Path.GetRelativePath(Location, file), 0, DateTimeOffset.MinValue))
             .ToList();
-        return BackupCatalog.FindOrphans(objects).Count;
+        using var target = new DirectoryTarget(Location);
+        var content = new BackupCatalog(target, key: null).ReadAsync("", default).GetAwaiter().GetResult();
+        return Catalog.Orphans.Find(objects, content).Count;
     }
 
     static async Task<long> PutAsync(

@@ -29,8 +29,16 @@ public sealed class CorruptMemberTests
         using var client = new LocalMember(new MemberOptions(new Uri(member.ClientUrl)));
         var failure = await Assert.ThrowsAsync<BackupException>(async () =>
         {
-            using var copy = await client.CopyAsync(afterRevision, afterRevision == 0, false, 0, Cancellation);
-            await copy!.ReadAsync(Cancellation).CountAsync(Cancellation);
+            using var copy = await client.CopyAsync(
+                new()
+                {
+                    AfterRevision = afterRevision,
+                    Full = afterRevision == 0,
+                    PrefersPairs = true,
+                },
+                Cancellation
+            );
+            await copy!.Content.CountAsync(Cancellation);
         });
         Assert.Equal(StatusCode.DataLoss, Assert.IsType<RpcException>(failure.InnerException).StatusCode);
     }

@@ -31,7 +31,7 @@ public sealed class BackupHistoryReaderTests
         var (first, last) = (contents.Keys.Min(), contents.Keys.Max());
         Assert.True(backups.Machine.View.Compacted.Value > first + 20);
         var all = await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
-        var reader = new BackupHistoryReader(all, new(backups.Target, null), backups.Scratch);
+        var reader = new BackupHistoryReader(all, backups.Catalog, new(backups.Target, null), backups.Scratch);
         for (var i = 0; i < 15; i++)
         {
             var since = random.NextInt64(first, last);
@@ -62,7 +62,7 @@ public sealed class BackupHistoryReaderTests
         backups.Machine.Put("b5");
         await backups.TakeNextAsync(cancellationToken);
         var all = await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
-        var reader = new BackupHistoryReader(all, new(backups.Target, null), backups.Scratch);
+        var reader = new BackupHistoryReader(all, backups.Catalog, new(backups.Target, null), backups.Scratch);
         Assert.Matches(
             "^no backup .*revision 2;.*latest.*revision 6 at ",
             (await Assert.ThrowsAsync<BackupException>(() => ContentAsync(reader, 2, cancellationToken))).Message
@@ -90,7 +90,7 @@ public sealed class BackupHistoryReaderTests
         target.Objects[target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).Last()] =
             "damaged"u8.ToArray();
         var all = await new BackupCatalog(target, null).ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
-        var reader = new BackupHistoryReader(all, new(target, null), backups.Scratch);
+        var reader = new BackupHistoryReader(all, backups.Catalog, new(target, null), backups.Scratch);
         var request = new ContentRequest
         {
             Key = Machine.Text(From),

@@ -74,6 +74,7 @@ public sealed class WholeStateTests
                     ? [.. files.Select(file => file with { AppliedIndex = null })]
                     : null,
             },
+            lastPart: default,
             Token
         );
 

@@ -40,7 +40,7 @@ sealed class BackupCatalogs : Parser
             location.Objects[words[0].Length > 0 || content is null ? words[0] : NameOf(content)] = content;
         }
         var found = new BackupCatalog(location, key: null).ReadAsync("", default).GetAwaiter().GetResult();
-        _ = BackupCatalog.FindOrphans(location.ListAsync("", default).GetAwaiter().GetResult());
+        _ = Orphans.Find(location.ListAsync("", default).GetAwaiter().GetResult(), found);
         foreach (var cluster in found.Backups.GroupBy(backup => backup.DirectoryPath))
             Plan([.. cluster]);
     }
@@ -83,7 +83,7 @@ sealed class BackupCatalogs : Parser
     static Manifest Sample(long from, long to) =>
         new()
         {
-            FeatureLevel = Protocol.FeatureLevels.Newest,
+            FeatureLevel = Protocol.FeatureLevels.First,
             Id = BackupName.NewId(Start.AddMinutes(to), 1),
             Kind = from == 0 ? BackupKind.Full : BackupKind.Incremental,
             ClusterId = BackupName.FormatId(1),
@@ -97,7 +97,7 @@ sealed class BackupCatalogs : Parser
             RevisionChecksum = 1,
             Points = [new(to, Start.AddMinutes(to))],
             PlainBytes = 100,
-            Parts = [new(100, 50, "00")],
+            Parts = [new(100, 50, new('0', 64))],
             Version = "1",
         };
 

@@ -22,8 +22,8 @@ sealed class BackupParts : Parser
     {
         try
         {
-            var bytes = PartCodec.Decode(input, key: null, "backup", number: 0).Sum(piece => (long)piece.Length);
-            Require(bytes <= PartCodec.MaxPlainBytes, "the decoded size of a part is within the limit");
+            using var plain = PartCodec.Decode(input, key: null, "backup", number: 0);
+            Require(plain.Length <= PartCodec.MaxBlockBytes, "the decoded size of a part is within the limit");
         }
         catch (BackupException)
         {

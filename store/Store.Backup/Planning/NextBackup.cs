@@ -3,7 +3,7 @@ using Store.Backup.Format;
 using Store.Backup.Members;
 using Store.State.Time;
 
-namespace Store.Backup.Backups;
+namespace Store.Backup.Planning;
 
 /// <summary>The intervals at which backups are taken.</summary>
 /// <param name="FullInterval">The time from the start of one full backup to the start of the next.</param>
@@ -56,7 +56,14 @@ public closed record NextBackup
 
     /// <summary>An incremental backup is due.</summary>
     /// <param name="After">The last backup of the chain that the new backup extends.</param>
-    public sealed record Incremental(Manifest After) : NextBackup;
+    public sealed record Incremental(Manifest After) : NextBackup
+    {
+        /// <summary>Whether to store it in the <see cref="Placement.Slot"/> after that backup.</summary>
+        public bool UsesSlot { get; init; }
+
+        /// <summary>The highest <see cref="Manifest.Sequence"/> of the history.</summary>
+        public long Sequence { get; init; }
+    }
 
     /// <summary>Returns the backup that is due.</summary>
     /// <param name="backups">The backups of the member's history.</param>
@@ -65,7 +72,7 @@ public closed record NextBackup
     /// </param>
     /// <param name="inProgress">The draft manifest of the full backup in progress, once it is known.</param>
     /// <param name="keyId">The ID of the current encryption key, or <c>null</c> without encryption.</param>
-    /// <param name="hasUnrecordedClone">See <see cref="Lineage.HasUnrecordedClone"/>.</param>
+    /// <param name="isUrgent">Whether an incremental backup is needed at once, even if nothing has changed.</param>
     public static NextBackup Decide(
         IReadOnlyCollection<Manifest> backups,
         MemberStatus member,
@@ -73,31 +80,34 @@ public closed record NextBackup
         DateTimeOffset now,
         bool isFullInProgress,
         Manifest? inProgress = null,
-        FullBackupRequest? request = null,
+        IEnumerable<FullBackupRequest>? requests = null,
         string? keyId = null,
-        bool hasUnrecordedClone = false
+        bool isUrgent = false
     )
     {
-        if (FindChainEnd(backups, inProgress) is not { } end)
+        if (FindChainEnd(backups, inProgress, member.IsStreamed) is not { } end)
             return isFullInProgress ? new Nothing() : new Full("no full backup exists");
-        if (
-            !isFullInProgress
-            && request is not null
-            && NewestFull(backups) is { } newest
-            && !request.IsSatisfiedBy(newest)
-        )
-            return new Full("a full backup was requested");
-        if (!isFullInProgress && !backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
-            return new Full("the full backup interval has elapsed");
-        if (!isFullInProgress && keyId is not null && !backups.Any(backup => backup.IsFull && backup.KeyId == keyId))
-            return new Full("the encryption key has changed");
+        if (!isFullInProgress && NewestFull(backups) is { } newest)
+        {
+            if (requests?.All(request => request.IsSatisfiedBy(newest)) is false)
+                return new Full("a full backup was requested");
+            if (!backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
+                return new Full("the full backup interval has elapsed");
+            if (keyId is not null && !backups.Any(backup => backup.IsFull && backup.KeyId == keyId))
+                return new Full("the encryption key has changed");
+            // Earlier versions do not read the log. This backup keeps them from taking an older one for the latest.
+            if (member.IsStreamed && !newest.IsStreamed)
+                return new Full("the feature level has changed");
+            if (ReplayBound.IsExceeded(newest, end.To, backups))
+                return new Full("the incremental backups have outgrown the last full backup");
+        }
         var quiet =
             schedule.IncrementalInterval > BackupSchedule.IdleInterval
                 ? schedule.IncrementalInterval
                 : BackupSchedule.IdleInterval;
         var interval = member.Revision > end.To ? schedule.IncrementalInterval : quiet;
         // A backup with a future timestamp has an unknown age, so it does not delay the next backup.
-        return hasUnrecordedClone || (HasChanged(member, end) && (now < end.Time || now - end.Time >= interval))
+        return isUrgent || (HasChanged(member, end) && (now < end.Time || now - end.Time >= interval))
             ? new Incremental(end)
             : new Nothing();
     }
@@ -134,15 +144,35 @@ public closed record NextBackup
     /// While a later full backup is in progress, incremental backups extend the existing chain, so that a failed full
     /// backup leaves no gap.
     /// </summary>
-    internal static Manifest? FindChainEnd(IReadOnlyCollection<Manifest> backups, Manifest? inProgress)
+    /// <param name="isStreamed">
+    /// Whether the history has a log, which continues past full backups without a branch.
+    /// </param>
+    internal static Manifest? FindChainEnd(IReadOnlyCollection<Manifest> backups, Manifest? inProgress, bool isStreamed)
     {
         var newest = RecoveryPlan.Newest(backups);
         return inProgress is null || newest?.Chain[^1].History == inProgress.History
-            ? (newest?.Chain is [var full] ? FindGapStart(backups, full) : null) ?? newest?.Chain[^1]
+            ? (
+                newest?.Chain is [var full]
+                    ? (isStreamed ? FindLogEnd(backups, full) : null) ?? FindGapStart(backups, full)
+                    : null
+            ) ?? newest?.Chain[^1]
             : RecoveryPlan
                 .Newest([.. backups.Where(backup => backup.History == inProgress.History), inProgress])!
                 .Chain[^1];
     }
+
+    /// <summary>
+    /// Returns the last incremental backup, if the member still had its revision at a later full backup.
+    /// </summary>
+    static Manifest? FindLogEnd(IReadOnlyCollection<Manifest> backups, Manifest full) =>
+        backups
+            .Where(backup => backup.History == full.History && !backup.IsFull)
+            .MaxBy(backup => (backup.Position, backup.Time))
+            is { } last
+        && last.Position <= full.Position
+        && last.To >= full.Previous
+            ? last
+            : null;
 
     /// <summary>
     /// Returns the backup before a full backup if the revisions between them are missing from both. That happens when

@@ -3,7 +3,7 @@ using Store.Backup.Format;
 using Store.Backup.Members;
 using Store.Backup.Verification;
 
-namespace Store.Backup.Backups;
+namespace Store.Backup.Planning;
 
 /// <summary>Determines whether the backups of a history must not be extended.</summary>
 static class ChainDamage

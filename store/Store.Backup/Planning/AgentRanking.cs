@@ -1,11 +1,11 @@
 using Store.Backup.Members;
 
-namespace Store.Backup.Backups;
+namespace Store.Backup.Planning;
 
 /// <summary>
 /// Ranks the backup agents without any coordination between them. The agents of followers rank first, in order of
 /// member ID, and the leader's agent ranks last. The first agent is active and takes the backups. If two agents are
-/// active at once, they store the same changes twice, which is harmless.
+/// active at once, one of them finds its slot taken, or they store the same changes twice, which is harmless.
 /// </summary>
 public static class AgentRanking
 {
