@@ -184,14 +184,14 @@ public abstract class ObjectStoreTarget : IBackupTarget
     );
 
     /// <summary>Like <see cref="ListPageAsync"/>, but for all versions and delete markers.</summary>
-    private protected virtual Task<ListingPage<ObjectVersion>> ListVersionsPageAsync(
+    private protected abstract Task<ListingPage<ObjectVersion>> ListVersionsPageAsync(
         ListingQuery query,
         string? page,
         CancellationToken timeout
-    ) => Task.FromResult(new ListingPage<ObjectVersion>([], [], Next: null));
+    );
 
     /// <summary>Returns whether the bucket keeps, or once kept, the versions of deleted and replaced objects.</summary>
-    private protected virtual Task<bool> IsVersionedAsync(CancellationToken timeout) => Task.FromResult(false);
+    private protected abstract Task<bool> IsVersionedAsync(CancellationToken timeout);
 
     private protected abstract Task RemoveAsync(string key, CancellationToken timeout);
 
