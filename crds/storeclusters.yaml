@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "2f5e357039aabdad"
+    storecluster.io/schema-hash: "1471f9d86868215d"
 spec:
   group: storecluster.io
   names:
@@ -298,11 +298,62 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                               required:
                                 - container
-                                - credentialsSecretRef
+                              x-kubernetes-validations:
+                                - rule: "has(self.credentialsSecretRef) || has(self.account)"
+                                  message: an Azure target requires credentialsSecretRef, or 'account' for workload identity
+                                - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')"
+                                  message: the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef
                               description: A container in Azure Blob Storage.
+                            gcs:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9][a-z0-9._-]+[a-z0-9]$')"
+                                      message: must have a valid format, such as backups
+                                  maxLength: 222
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                      message: must have a valid format, such as backups/payments
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                      message: "must have a valid format, such as https://storage.googleapis.com"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                          message: must have a valid format, such as payments
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                              required:
+                                - bucket
+                              x-kubernetes-validations:
+                                - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')"
+                                  message: the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef
+                              description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                             volume:
                               type: object
                               properties:
@@ -318,10 +369,23 @@ spec:
                                 - claimName
                               description: A volume that every member mounts.
                           x-kubernetes-validations:
-                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                              message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                            - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                              message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
                           description: The location of the backups. Use it instead of backupRef if there is no StoreBackup.
                           nullable: true
+                        fromSecond:
+                          type: boolean
+                          description: With backupRef, restores from the second location of the StoreBackup's cluster (spec.backup.second).
+                        locationAsOf:
+                          type: string
+                          description: "Reads a bucket or container with versioning as it was at this time, before its backups were deleted or overwritten. Not supported by images of version 0.1.0. Example: 2026-11-27T20:34:00Z."
+                          pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
+                              message: "must have a valid format, such as 2026-11-27T20:34:00Z"
+                            - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                              message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
+                          maxLength: 35
                         snapshot:
                           type: object
                           properties:
@@ -520,11 +584,62 @@ spec:
                                           maxLength: 253
                                       required:
                                         - name
-                                      description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                                      description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                                   required:
                                     - container
-                                    - credentialsSecretRef
+                                  x-kubernetes-validations:
+                                    - rule: "has(self.credentialsSecretRef) || has(self.account)"
+                                      message: an Azure target requires credentialsSecretRef, or 'account' for workload identity
+                                    - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')"
+                                      message: the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef
                                   description: A container in Azure Blob Storage.
+                                gcs:
+                                  type: object
+                                  properties:
+                                    bucket:
+                                      type: string
+                                      description: "Name of the bucket, which must already exist. Example: backups."
+                                      pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^[a-z0-9][a-z0-9._-]+[a-z0-9]$')"
+                                          message: must have a valid format, such as backups
+                                      maxLength: 222
+                                    prefix:
+                                      type: string
+                                      description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                      pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                          message: must have a valid format, such as backups/payments
+                                      maxLength: 512
+                                    endpoint:
+                                      type: string
+                                      description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                                      pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                          message: "must have a valid format, such as https://storage.googleapis.com"
+                                      maxLength: 253
+                                    credentialsSecretRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          description: "Name of an object in the same namespace. Example: payments."
+                                          pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                          x-kubernetes-validations:
+                                            - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                              message: must have a valid format, such as payments
+                                          maxLength: 253
+                                      required:
+                                        - name
+                                      description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                                  required:
+                                    - bucket
+                                  x-kubernetes-validations:
+                                    - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')"
+                                      message: the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef
+                                  description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                                 volume:
                                   type: object
                                   properties:
@@ -540,8 +655,8 @@ spec:
                                     - claimName
                                   description: A volume that every member mounts.
                               x-kubernetes-validations:
-                                - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                                  message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                                - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                                  message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
                               description: The volume, bucket or container that contains the snapshot file. Use it instead of 'url'.
                               nullable: true
                             path:
@@ -591,6 +706,14 @@ spec:
                             - rule: "self.matches('^[0-9a-f]{1,16}$')"
                               message: must have a valid format, such as 8e9e05c52164694d
                           maxLength: 16
+                        clusterName:
+                          type: string
+                          description: "Selects the backup set by the NAMESPACE/NAME of its StoreCluster, instead of by backupSetID. If that cluster was restored, the set that covers 'time' is used, or else the latest. Example: shop/orders."
+                          pattern: "^[a-z0-9][-a-z0-9]*/[a-z][-a-z0-9]*$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^[a-z0-9][-a-z0-9]*/[a-z][-a-z0-9]*$')"
+                              message: must have a valid format, such as shop/orders
+                          maxLength: 104
                         time:
                           type: string
                           description: "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest state if backupRef is not set."
@@ -626,7 +749,13 @@ spec:
                           message: backupSetID cannot be combined with backupRef, because the StoreBackup provides it; remove backupSetID, or use 'from' instead of backupRef
                         - rule: "!has(self.time) || !has(self.revision)"
                           message: bootstrap.restore sets both 'time' and 'revision'; set only one, or neither to restore the latest state
-                        - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
+                        - rule: "!has(self.clusterName) || (has(self.from) && !has(self.backupSetID))"
+                          message: clusterName requires 'from', and cannot be combined with backupSetID
+                        - rule: "!has(self.fromSecond) || !self.fromSecond || has(self.backupRef)"
+                          message: fromSecond requires backupRef; without a StoreBackup, specify the second location in 'from'
+                        - rule: "!has(self.locationAsOf) || has(self.backupRef) || (has(self.from) && !has(self.from.volume))"
+                          message: locationAsOf requires backups in a bucket or container with versioning
+                        - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.clusterName) == has(oldSelf.clusterName) && (!has(self.clusterName) || self.clusterName == oldSelf.clusterName) && has(self.locationAsOf) == has(oldSelf.locationAsOf) && (!has(self.locationAsOf) || self.locationAsOf == oldSelf.locationAsOf) && (has(self.fromSecond) && self.fromSecond) == (has(oldSelf.fromSecond) && oldSelf.fromSecond) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.gcs) || (has(oldSelf.from.gcs) && self.from.gcs.bucket == oldSelf.from.gcs.bucket && has(self.from.gcs.prefix) == has(oldSelf.from.gcs.prefix) && (!has(self.from.gcs.prefix) || self.from.gcs.prefix == oldSelf.from.gcs.prefix))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
                           message: bootstrap.restore is immutable; create another StoreCluster to restore different data. The field can be removed after the cluster has bootstrapped
                       description: Bootstraps the cluster from a backup. If omitted, the cluster starts empty.
                       nullable: true
@@ -1617,11 +1746,62 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                           required:
                             - container
-                            - credentialsSecretRef
+                          x-kubernetes-validations:
+                            - rule: "has(self.credentialsSecretRef) || has(self.account)"
+                              message: an Azure target requires credentialsSecretRef, or 'account' for workload identity
+                            - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')"
+                              message: the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef
                           description: A container in Azure Blob Storage.
+                        gcs:
+                          type: object
+                          properties:
+                            bucket:
+                              type: string
+                              description: "Name of the bucket, which must already exist. Example: backups."
+                              pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9][a-z0-9._-]+[a-z0-9]$')"
+                                  message: must have a valid format, such as backups
+                              maxLength: 222
+                            prefix:
+                              type: string
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                  message: must have a valid format, such as backups/payments
+                              maxLength: 512
+                            endpoint:
+                              type: string
+                              description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                  message: "must have a valid format, such as https://storage.googleapis.com"
+                              maxLength: 253
+                            credentialsSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of an object in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                          required:
+                            - bucket
+                          x-kubernetes-validations:
+                            - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')"
+                              message: the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef
+                          description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                         volume:
                           type: object
                           properties:
@@ -1637,9 +1817,235 @@ spec:
                             - claimName
                           description: A volume that every member mounts.
                       x-kubernetes-validations:
-                        - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                          message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                        - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                          message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
                       description: The location where backups are stored. Use a separate prefix for each cluster. By default, a new cluster does not start if the location already has backups; see spec.bootstrap.existingBackups.
+                    second:
+                      type: object
+                      properties:
+                        s3:
+                          type: object
+                          properties:
+                            bucket:
+                              type: string
+                              description: "Name of the bucket, which must already exist. Example: backups."
+                              pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
+                                  message: must have a valid format, such as backups
+                              maxLength: 63
+                            prefix:
+                              type: string
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                  message: must have a valid format, such as backups/payments
+                              maxLength: 512
+                            endpoint:
+                              type: string
+                              description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                  message: "must have a valid format, such as https://minio.example:9000"
+                              maxLength: 253
+                            region:
+                              type: string
+                              description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
+                              pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
+                                  message: must have a valid format, such as eu-west-1
+                              maxLength: 63
+                            pathStyle:
+                              type: boolean
+                              description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
+                            credentialsSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of an object in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
+                            caSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of a Secret in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                  pattern: "^[-._a-zA-Z0-9]+$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
+                                      message: must have a valid format, such as ca.crt
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
+                            serverSideEncryption:
+                              type: object
+                              properties:
+                                algorithm:
+                                  type: string
+                                  description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
+                                  enum:
+                                    - AES256
+                                    - "aws:kms"
+                                kmsKeyID:
+                                  type: string
+                                  description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
+                                  pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
+                                      message: must have a valid format, such as alias/backups
+                                  maxLength: 2048
+                              required:
+                                - algorithm
+                              x-kubernetes-validations:
+                                - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
+                                  message: "kmsKeyID requires algorithm: aws:kms"
+                              description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
+                          required:
+                            - bucket
+                          description: A bucket in Amazon S3 or in an S3-compatible object store.
+                        azure:
+                          type: object
+                          properties:
+                            container:
+                              type: string
+                              description: "Name of the container, which must already exist. Example: backups."
+                              pattern: "^[a-z0-9](-?[a-z0-9])*$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
+                                  message: must have a valid format, such as backups
+                              maxLength: 63
+                            prefix:
+                              type: string
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                  message: must have a valid format, such as backups/payments
+                              maxLength: 512
+                            account:
+                              type: string
+                              description: "Name of the storage account. Optional if the credentials include it. Example: payments."
+                              pattern: "^[a-z0-9]+$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9]+$')"
+                                  message: must have a valid format, such as payments
+                              maxLength: 24
+                            endpoint:
+                              type: string
+                              description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
+                                  message: "must have a valid format, such as https://payments.blob.core.windows.net"
+                              maxLength: 253
+                            credentialsSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of an object in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
+                          required:
+                            - container
+                          x-kubernetes-validations:
+                            - rule: "has(self.credentialsSecretRef) || has(self.account)"
+                              message: an Azure target requires credentialsSecretRef, or 'account' for workload identity
+                            - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')"
+                              message: the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef
+                          description: A container in Azure Blob Storage.
+                        gcs:
+                          type: object
+                          properties:
+                            bucket:
+                              type: string
+                              description: "Name of the bucket, which must already exist. Example: backups."
+                              pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9][a-z0-9._-]+[a-z0-9]$')"
+                                  message: must have a valid format, such as backups
+                              maxLength: 222
+                            prefix:
+                              type: string
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                                  message: must have a valid format, such as backups/payments
+                              maxLength: 512
+                            endpoint:
+                              type: string
+                              description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                                  message: "must have a valid format, such as https://storage.googleapis.com"
+                              maxLength: 253
+                            credentialsSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of an object in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  x-kubernetes-validations:
+                                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                      message: must have a valid format, such as payments
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                          required:
+                            - bucket
+                          x-kubernetes-validations:
+                            - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')"
+                              message: the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef
+                          description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
+                        volume:
+                          type: object
+                          properties:
+                            claimName:
+                              type: string
+                              description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
+                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                  message: must have a valid format, such as backups
+                              maxLength: 253
+                          required:
+                            - claimName
+                          description: A volume that every member mounts.
+                      x-kubernetes-validations:
+                        - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                          message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
+                      description: A second location, which gets its own backups with the same encryption key and retention. An outage of one location does not affect the other. The locations must not contain each other. Not supported by images of version 0.1.0.
+                      nullable: true
                     encryptionKeySecretRef:
                       type: object
                       properties:
@@ -1798,7 +2204,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "Maximum disk space on the node that the agent uses for backups in progress and for restore verification, such as 20Gi. These operations need up to four times the size of the store. A backup that needs more space fails with an error. Default: eight times server.quota."
+                      description: "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs about the size of the store for each location. Backups in the format of version 0.1.0 need up to four times that size. An operation that needs more space fails with an error. Default: eight times server.quota."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 20Gi
@@ -5332,7 +5738,7 @@ spec:
                                     type: string
                                 nullable: true
                             x-kubernetes-validations:
-                              - rule: "!self.name.matches('^(data|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|ca|authorization|volume|key))$')"
+                              - rule: "!self.name.matches('^(data|etcd-credentials|tls-(client|peer)|(backup|backup-second|restore)-(login|credentials|ca|authorization|volume|key))$')"
                                 message: this volume name is reserved for the store's data or credentials; choose another name
                             required:
                               - name
@@ -5715,6 +6121,135 @@ spec:
                       format: date-time
                       description: Time of the latest successful restore verification.
                   description: Status of the backups, as reported by the backup agents.
+                secondBackup:
+                  type: object
+                  properties:
+                    location:
+                      type: string
+                      description: The location where backups are stored.
+                    backupSetID:
+                      type: string
+                      description: Identifies this cluster's backups at the location. Use it as backupSetID in a restore.
+                    cloneBackupSetIDs:
+                      type: array
+                      items:
+                        type: string
+                      description: The backup sets of copies of this cluster that use the same location. A restore from that location must then name a backup set; a StoreRestore of this cluster does so by default.
+                      x-kubernetes-list-type: atomic
+                    publicKey:
+                      type: string
+                      description: "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER | sha256sum'. Absent if a symmetric key is used."
+                    recoverableFrom:
+                      type: string
+                      format: date-time
+                      description: Start of the recovery window. Any point in time from then until recoverableUntil can be restored. Absent while the window is shorter than a second.
+                    olderRecoveryPoints:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            type: string
+                            format: date-time
+                            description: The time of the recovery point, or the start of the range if 'until' is set.
+                          until:
+                            type: string
+                            format: date-time
+                            description: End of a range in which any point in time can be restored. Absent for a single recovery point.
+                        required:
+                          - from
+                      description: Recovery points that precede recoverableFrom, oldest first. At most the latest 100 are listed.
+                      x-kubernetes-list-type: atomic
+                    holes:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          from:
+                            type: string
+                            format: date-time
+                            description: The last recovery point before the hole.
+                          until:
+                            type: string
+                            format: date-time
+                            description: The first recovery point after the hole.
+                          firstRevision:
+                            type: integer
+                            format: int64
+                            description: The first revision in the hole. Absent if no revision is missing.
+                          lastRevision:
+                            type: integer
+                            format: int64
+                            description: The last revision in the hole. Absent if no revision is missing.
+                        required:
+                          - from
+                          - until
+                      description: Periods before recoverableFrom whose backups are damaged or were never taken, oldest first.
+                      x-kubernetes-list-type: atomic
+                    recoverableUntil:
+                      type: string
+                      format: date-time
+                      description: End of the recovery window. Every write that was acknowledged before this time can be restored. Unless other status fields change, this field is updated only when the time has advanced by half of spec.backup.recoveryPointSeconds. The backup agents' metrics report the time to the second.
+                    recoverableRevision:
+                      type: integer
+                      format: int64
+                      description: The revision at recoverableUntil.
+                    fullBackupCount:
+                      type: integer
+                      format: int32
+                      description: Number of full backups in the backup target.
+                    lastFull:
+                      type: object
+                      properties:
+                        id:
+                          type: string
+                          description: ID of the backup in the backup target.
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The store revision that the backup contains.
+                        time:
+                          type: string
+                          format: date-time
+                          description: The point in time that the backup represents.
+                        bytes:
+                          type: integer
+                          format: int64
+                          description: Uncompressed size of the backup, in bytes.
+                        storedBytes:
+                          type: integer
+                          format: int64
+                          description: Compressed size of the backup in the backup target, in bytes.
+                      required:
+                        - id
+                      description: The latest full backup.
+                    lastVerification:
+                      type: object
+                      properties:
+                        time:
+                          type: string
+                          format: date-time
+                          description: Time of the verification.
+                        passed:
+                          type: boolean
+                          description: Whether the backup was restored and opened successfully, and matched the member's data.
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The revision that was restored.
+                        durationSeconds:
+                          type: integer
+                          format: int64
+                          description: Duration of the verification, in seconds.
+                        message:
+                          type: string
+                          description: Describes the failure, or any check that was skipped. Absent if there is nothing to report.
+                      description: The result of the latest restore verification.
+                    lastSuccessfulVerificationTime:
+                      type: string
+                      format: date-time
+                      description: Time of the latest successful restore verification.
+                  description: The backups at the second location. Present if spec.backup.second is set.
                 tenants:
                   type: object
                   properties:
@@ -5979,7 +6514,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set, and SecondBackupReady if spec.backup.second is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

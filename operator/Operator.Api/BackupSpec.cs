@@ -28,6 +28,16 @@ public sealed record BackupSpec
     )]
     public required BackupTargetSpec Target { get; init; }
 
+    [Doc(
+        "A second location, which gets its own backups with the same encryption key and retention. An outage of one"
+            + " location does not affect the other. The locations must not contain each other. Not supported by images"
+            + " of version 0.1.0."
+    )]
+    public BackupTargetSpec? Second { get; init; }
+
+    [JsonIgnore]
+    public IEnumerable<BackupTargetSpec> Targets => Second is null ? [Target] : [Target, Second];
+
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc(
         "The Secret in the same namespace that contains the backup encryption key: 32 bytes, either raw or encoded as"
@@ -90,9 +100,9 @@ public sealed record BackupSpec
     public ResourcesSpec? Resources { get; init; }
 
     [Doc(
-        "Maximum disk space on the node that the agent uses for backups in progress and for restore verification, such"
-            + " as 20Gi. These operations need up to four times the size of the store. A backup that needs more space"
-            + " fails with an error. Default: eight times server.quota."
+        "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs about the"
+            + " size of the store for each location. Backups in the format of version 0.1.0 need up to four times that"
+            + " size. An operation that needs more space fails with an error. Default: eight times server.quota."
     )]
     [Size("1Mi", "20Gi")]
     public Quantity? ScratchSize { get; init; }

@@ -5,8 +5,8 @@ namespace Operator.Api;
 
 /// <summary>The location where backups are stored. Both backups and restores use this type.</summary>
 [Cel(
-    "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1",
-    "a backup target must set exactly one of 's3', 'azure' and 'volume'"
+    "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1",
+    "a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'"
 )]
 public sealed record BackupTargetSpec
 {
@@ -16,6 +16,9 @@ public sealed record BackupTargetSpec
     [Doc("A container in Azure Blob Storage.")]
     public AzureTargetSpec? Azure { get; init; }
 
+    [Doc("A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.")]
+    public GcsTargetSpec? Gcs { get; init; }
+
     [Doc("A volume that every member mounts.")]
     public VolumeTargetSpec? Volume { get; init; }
 
@@ -24,7 +27,13 @@ public sealed record BackupTargetSpec
     public string? Url =>
         S3 is not null ? $"s3://{S3.Bucket}/{S3.Prefix}".TrimEnd('/')
         : Azure is not null ? $"azblob://{Azure.Container}/{Azure.Prefix}".TrimEnd('/')
+        : Gcs is not null ? $"gs://{Gcs.Bucket}/{Gcs.Prefix}".TrimEnd('/')
         : null;
+
+    /// <summary>The Secret with the credentials, or <c>null</c> for a volume or with workload identity.</summary>
+    [JsonIgnore]
+    public LocalReference? CredentialsSecret =>
+        S3?.CredentialsSecret ?? Azure?.CredentialsSecret ?? Gcs?.CredentialsSecret;
 
     /// <summary>
     /// Trims leading and trailing slashes. Returns <c>null</c> for an empty string, which Helm templates produce for
@@ -111,6 +120,15 @@ public sealed record ServerSideEncryptionSpec
     public string? KmsKeyId { get; init; }
 }
 
+[Cel(
+    "has(self.credentialsSecretRef) || has(self.account)",
+    "an Azure target requires credentialsSecretRef, or 'account' for workload identity"
+)]
+[Cel(
+    "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches("
+        + "'^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')",
+    "the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef"
+)]
 public sealed record AzureTargetSpec
 {
     public static readonly IReadOnlyList<string> CredentialKeys =
@@ -151,9 +169,47 @@ public sealed record AzureTargetSpec
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(
         "The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally"
-            + " account-name. Changes to the Secret take effect without a restart."
+            + " account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the"
+            + " Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support."
     )]
-    public required LocalReference CredentialsSecret { get; init; }
+    public LocalReference? CredentialsSecret { get; init; }
+}
+
+[Cel(
+    "has(self.credentialsSecretRef) || !has(self.endpoint) ||"
+        + " self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')",
+    "the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef"
+)]
+public sealed record GcsTargetSpec
+{
+    public static readonly IReadOnlyList<string> CredentialKeys = ["credentials.json"];
+
+    [Doc("Name of the bucket, which must already exist.")]
+    [Pattern("^[a-z0-9][a-z0-9._-]+[a-z0-9]$", "backups", MaxLength = 222)]
+    public required string Bucket { get; init; }
+
+    [Doc("The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.")]
+    [Pattern(Patterns.ObjectPrefix, "backups/payments", MaxLength = 512)]
+    public string? Prefix
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
+
+    [Doc("URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com.")]
+    [Pattern($"^({Patterns.Origin}/?)?$", "https://storage.googleapis.com", MaxLength = 253)]
+    public string? Endpoint
+    {
+        get;
+        init => field = BackupTargetSpec.Normalize(value);
+    }
+
+    [JsonPropertyName("credentialsSecretRef")]
+    [Doc(
+        "The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods"
+            + " use Workload Identity Federation for GKE."
+    )]
+    public LocalReference? CredentialsSecret { get; init; }
 }
 
 public sealed record VolumeTargetSpec

@@ -18,6 +18,11 @@ public sealed record BootstrapSpec
             + " && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time)"
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
+            + " && has(self.clusterName) == has(oldSelf.clusterName)"
+            + " && (!has(self.clusterName) || self.clusterName == oldSelf.clusterName)"
+            + " && has(self.locationAsOf) == has(oldSelf.locationAsOf)"
+            + " && (!has(self.locationAsOf) || self.locationAsOf == oldSelf.locationAsOf)"
+            + " && (has(self.fromSecond) && self.fromSecond) == (has(oldSelf.fromSecond) && oldSelf.fromSecond)"
             + " && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from)"
             // The user may change Secrets, endpoints and signature settings, because these fields do not affect which
             // backup is restored.
@@ -31,6 +36,10 @@ public sealed record BootstrapSpec
             + " (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix)"
             + " && has(self.from.azure.account) == has(oldSelf.from.azure.account) &&"
             + " (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account)))"
+            + " && (!has(self.from) || !has(self.from.gcs) || (has(oldSelf.from.gcs) && self.from.gcs.bucket =="
+            + " oldSelf.from.gcs.bucket"
+            + " && has(self.from.gcs.prefix) == has(oldSelf.from.gcs.prefix) && (!has(self.from.gcs.prefix) ||"
+            + " self.from.gcs.prefix == oldSelf.from.gcs.prefix)))"
             + " && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume"
             + " == oldSelf.from.volume))",
         "bootstrap.restore is immutable; create another StoreCluster to restore different data. The field can be"
@@ -74,6 +83,18 @@ public sealed record BootstrapSpec
     "!has(self.time) || !has(self.revision)",
     "bootstrap.restore sets both 'time' and 'revision'; set only one, or neither to restore the latest state"
 )]
+[Cel(
+    "!has(self.clusterName) || (has(self.from) && !has(self.backupSetID))",
+    "clusterName requires 'from', and cannot be combined with backupSetID"
+)]
+[Cel(
+    "!has(self.fromSecond) || !self.fromSecond || has(self.backupRef)",
+    "fromSecond requires backupRef; without a StoreBackup, specify the second location in 'from'"
+)]
+[Cel(
+    "!has(self.locationAsOf) || has(self.backupRef) || (has(self.from) && !has(self.from.volume))",
+    "locationAsOf requires backups in a bucket or container with versioning"
+)]
 public sealed record RestoreSpec
 {
     [Doc(
@@ -90,6 +111,17 @@ public sealed record RestoreSpec
 
     [Doc("The location of the backups. Use it instead of backupRef if there is no StoreBackup.")]
     public BackupTargetSpec? From { get; init; }
+
+    [Doc("With backupRef, restores from the second location of the StoreBackup's cluster (spec.backup.second).")]
+    public bool? FromSecond { get; init; }
+
+    [Doc(
+        "Reads a bucket or container with versioning as it was at this time, before its backups were deleted or"
+            + " overwritten. Not supported by images of version 0.1.0."
+    )]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 35)]
+    [Timestamp]
+    public string? LocationAsOf { get; init; }
 
     [Doc("Restores a file written by 'etcdctl snapshot save', from either etcd or StoreCluster, instead of a backup.")]
     public SnapshotSpec? Snapshot { get; init; }
@@ -111,6 +143,13 @@ public sealed record RestoreSpec
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
+
+    [Doc(
+        "Selects the backup set by the NAMESPACE/NAME of its StoreCluster, instead of by backupSetID. If that cluster"
+            + " was restored, the set that covers 'time' is used, or else the latest."
+    )]
+    [Pattern("^[a-z0-9][-a-z0-9]*/[a-z][-a-z0-9]*$", "shop/orders", MaxLength = 104)]
+    public string? ClusterName { get; init; }
 
     [Doc(
         "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not"

@@ -6,13 +6,14 @@ using Operator.Api.Schema;
 namespace Operator.Api;
 
 /// <summary>
-/// An on-demand full backup. It is subject to the same retention policy as the agents' automatic backups. Deleting a
-/// StoreBackup does not remove any data from the backup target.
+/// An on-demand full backup. A hold keeps it in the backup target until the StoreBackup is deleted or spec.keep is
+/// false. It then follows the same retention policy as the agents' automatic backups.
 /// </summary>
 [Resource("storecluster.io", "v1beta1", "StoreBackup", "storebackups", ShortNames = ["stb"])]
 [Doc("StoreBackup requests a single on-demand full backup of a StoreCluster.")]
 [PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
 [PrinterColumn("Phase", "string", ".status.phase", Description = "Pending, Running, Succeeded or Failed")]
+[PrinterColumn("Retention", "string", ".status.retention", Description = "Kept, Policy, Expired or Unknown")]
 [PrinterColumn("Revision", "integer", ".status.revision", Description = "Revision that the backup contains")]
 [PrinterColumn("Bytes", "integer", ".status.storedBytes", Description = "Stored size of the backup")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
@@ -25,14 +26,25 @@ namespace Operator.Api;
 )]
 public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
+    /// <summary>The finalizer of a StoreBackup or StoreRestore that has a hold.</summary>
+    public const string Finalizer = "storecluster.io/release-backup";
+
     public string ApiVersion { get; set; } = StoreCluster.ApiVersionText;
 
     public string Kind { get; set; } = "StoreBackup";
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("Specification of the backup. It is immutable.")]
-    [Cel("self == oldSelf", "a StoreBackup is immutable; create a new one")]
+    [Doc("Specification of the backup. All fields except 'keep' are immutable.")]
+    [Cel(
+        "self.clusterRef == oldSelf.clusterRef && self.timeoutSeconds == oldSelf.timeoutSeconds"
+            + " && has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)",
+        "a StoreBackup is immutable, except for 'keep'; create a new one"
+    )]
+    [Cel(
+        "!has(oldSelf.keep) || oldSelf.keep || (has(self.keep) && !self.keep)",
+        "a released backup cannot be kept again; create a new StoreBackup"
+    )]
     public required StoreBackupSpec Spec { get; init; }
 
     [Doc("Most recently observed status of the backup.")]
@@ -60,6 +72,12 @@ public sealed record StoreBackupSpec
 
     [Doc("If true, the StoreBackup succeeds only after the new backup has passed a restore verification.")]
     public bool? Verify { get; init; }
+
+    [Doc(
+        "Whether the backup is exempt from spec.backup.retention until this StoreBackup is deleted. Set it to false to"
+            + " release the backup earlier. A StoreBackupSchedule sets it to false. Default: true."
+    )]
+    public bool? Keep { get; init; }
 }
 
 public sealed record StoreBackupStatus
@@ -68,6 +86,11 @@ public sealed record StoreBackupStatus
         Running = "Running",
         Succeeded = "Succeeded",
         Failed = "Failed";
+
+    public const string Kept = "Kept",
+        Policy = "Policy",
+        Expired = "Expired",
+        Unknown = "Unknown";
 
     [JsonIgnore]
     public bool IsFinished => Phase is Succeeded or Failed;
@@ -131,6 +154,23 @@ public sealed record StoreBackupStatus
     public long? StoredBytes { get; init; }
 
     [Doc(
+        "Whether a successful backup still exists, checked every five minutes. Kept: a hold protects it. Policy: it"
+            + " expires with spec.backup.retention. Expired: it can no longer be restored. Unknown: it is not kept,"
+            + " and belongs to a backup set from before a restore, whose expiry the agents do not report."
+    )]
+    public string? Retention { get; init; }
+
+    [Doc("Name of the hold that keeps the backup. It is recorded before it is requested, and removed on release.")]
+    public string? Hold { get; init; }
+
+    [Doc("The backup that the hold keeps at the second location, once it exists.")]
+    public FullBackupStatus? Second { get; init; }
+
+    [JsonPropertyName("releaseTime")]
+    [Doc("Time at which the agents first accepted the request to release the backup.")]
+    public DateTime? ReleasedAt { get; init; }
+
+    [Doc(
         "Conditions of the backup. Reconciling is set while the backup is in progress, and Complete or Failed is set"
             + " when it finishes. Stalled is set if the backup has failed or needs user action."
     )]
@@ -144,10 +184,18 @@ public sealed record BackupSource
     [Doc("The location where the backups are stored.")]
     public required BackupTargetSpec Target { get; init; }
 
+    [Doc("The second location, if the cluster has one.")]
+    public BackupTargetSpec? Second { get; init; }
+
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc("The Secret in the same namespace that contains the encryption key. Absent if the backups are unencrypted.")]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
     public static BackupSource Of(BackupSpec backup) =>
-        new() { Target = backup.Target, EncryptionKeySecret = backup.EncryptionKeySecret };
+        new()
+        {
+            Target = backup.Target,
+            Second = backup.Second,
+            EncryptionKeySecret = backup.EncryptionKeySecret,
+        };
 }

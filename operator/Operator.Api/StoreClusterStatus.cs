@@ -109,6 +109,9 @@ public sealed record StoreClusterStatus
     [Doc("Status of the backups, as reported by the backup agents.")]
     public BackupStatus? Backup { get; init; }
 
+    [Doc("The backups at the second location. Present if spec.backup.second is set.")]
+    public BackupStatus? SecondBackup { get; init; }
+
     [Doc("A summary of the tenants. Present if spec.tenants is set or the store has tenants.")]
     public TenantsStatus? Tenants { get; init; }
 
@@ -138,7 +141,7 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth"
-            + " is set, and BackupReady if spec.backup is set."
+            + " is set, BackupReady if spec.backup is set, and SecondBackupReady if spec.backup.second is set."
             + " Reconciling, Stalled, Degraded and UpdatePending are present only while True."
     )]
     [ListMap("type")]

@@ -47,7 +47,7 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("Specification of the restore. All fields except 'confirm' are immutable.")]
+    [Doc("Specification of the restore. All fields except 'confirm' and 'keepSafetyBackup' are immutable.")]
     [Cel(
         "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef =="
             + " oldSelf.clusterRef)"
@@ -68,8 +68,16 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
             + " && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time)"
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
+            + " && (has(self.fromSecond) && self.fromSecond) == (has(oldSelf.fromSecond) && oldSelf.fromSecond)"
+            + " && has(self.locationAsOf) == has(oldSelf.locationAsOf) && (!has(self.locationAsOf) ||"
+            + " self.locationAsOf == oldSelf.locationAsOf)"
             + " && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)",
-        "all fields of a StoreRestore except 'confirm' are immutable; create a new one"
+        "all fields of a StoreRestore except 'confirm' and 'keepSafetyBackup' are immutable; create a new one"
+    )]
+    [Cel(
+        "!has(oldSelf.keepSafetyBackup) || oldSelf.keepSafetyBackup || (has(self.keepSafetyBackup) &&"
+            + " !self.keepSafetyBackup)",
+        "a released safety backup cannot be kept again"
     )]
     public required StoreRestoreSpec Spec { get; init; }
 
@@ -104,6 +112,15 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
         + " has(self.revision))",
     "a restore from a member uses all data on its disk; remove 'backupRef', 'from', 'backupSetID', 'time' and"
         + " 'revision'"
+)]
+[Cel(
+    "!has(self.fromSecond) || !self.fromSecond || !(has(self.from) || has(self.member) || has(self.tenantRef))",
+    "fromSecond cannot be combined with 'from', 'member' or 'tenantRef'"
+)]
+[Cel(
+    "!has(self.locationAsOf) || !(has(self.member) || has(self.tenantRef) || (has(self.from) &&"
+        + " has(self.from.volume)))",
+    "locationAsOf requires a restore of a cluster from a bucket or container with versioning"
 )]
 public sealed record StoreRestoreSpec
 {
@@ -144,6 +161,17 @@ public sealed record StoreRestoreSpec
     [Doc("The location of the backups, if it differs from the StoreCluster's own backup target.")]
     public BackupTargetSpec? From { get; init; }
 
+    [Doc("Restores from the second location (spec.backup.second) of the StoreCluster or of backupRef.")]
+    public bool? FromSecond { get; init; }
+
+    [Doc(
+        "Reads a bucket or container with versioning as it was at this time, before its backups were deleted or"
+            + " overwritten. Not supported by images of version 0.1.0."
+    )]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 35)]
+    [Timestamp]
+    public string? LocationAsOf { get; init; }
+
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc(
         "The Secret in the same namespace that contains the key to decrypt the backups. Unless 'from' is set, it"
@@ -155,8 +183,8 @@ public sealed record StoreRestoreSpec
     [JsonPropertyName("backupSetID")]
     [Doc(
         "The backup set to restore, given as the status.backupSetID of a StoreBackup or as a cluster ID. By default,"
-            + " the StoreCluster's current backups are used. To recover to a point in time before an earlier restore,"
-            + " use the StoreCluster's status.formerClusterID."
+            + " the StoreCluster's current backups are used, or the earlier set that covers 'time' if it precedes the"
+            + " last restore."
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
@@ -191,6 +219,12 @@ public sealed record StoreRestoreSpec
     [Default(Required)]
     [OneOf(Required, IfPossible, None)]
     public string SafetyBackup { get; init; } = Required;
+
+    [Doc(
+        "Whether the safety backup is exempt from spec.backup.retention until this StoreRestore is deleted. Set it to"
+            + " false to release the backup earlier. Default: true."
+    )]
+    public bool? KeepSafetyBackup { get; init; }
 
     [Doc(
         "Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for"
@@ -281,6 +315,9 @@ public sealed record StoreRestoreStatus
 
     [Doc("The full backup that was taken before the restore. After quiesceTime, it has every acknowledged write.")]
     public StoreBackupStatus? SafetyBackup { get; init; }
+
+    [Doc("The holds of the safety backups that preceded the one in safetyBackup. All are released together.")]
+    public IReadOnlyList<string>? EarlierHolds { get; init; }
 
     [JsonPropertyName("quiesceTime")]
     [Doc("Time at which the operator began to stop serving clients, in order to take the final safety backup.")]

@@ -9,16 +9,23 @@ nameReference:
     fieldSpecs:
       - { kind: StoreCluster, path: spec/auth/rootSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/encryptionKeySecretRef/name }
+      - { kind: StoreCluster, path: spec/backup/second/azure/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/backup/second/gcs/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/backup/second/s3/caSecretRef/name }
+      - { kind: StoreCluster, path: spec/backup/second/s3/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/target/azure/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/backup/target/gcs/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/target/s3/caSecretRef/name }
       - { kind: StoreCluster, path: spec/backup/target/s3/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/encryptionKeySecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/azure/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/bootstrap/restore/from/gcs/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/s3/caSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/s3/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/caSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/azure/credentialsSecretRef/name }
+      - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/gcs/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/s3/caSecretRef/name }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/s3/credentialsSecretRef/name }
       - { kind: StoreCluster, path: spec/podTemplate/spec/containers/env/valueFrom/secretKeyRef/name }
@@ -37,6 +44,7 @@ nameReference:
       - { kind: StoreCluster, path: spec/tls/peer/issuer/provided/operatorSecretRef/name }
       - { kind: StoreRestore, path: spec/encryptionKeySecretRef/name }
       - { kind: StoreRestore, path: spec/from/azure/credentialsSecretRef/name }
+      - { kind: StoreRestore, path: spec/from/gcs/credentialsSecretRef/name }
       - { kind: StoreRestore, path: spec/from/s3/caSecretRef/name }
       - { kind: StoreRestore, path: spec/from/s3/credentialsSecretRef/name }
   - kind: ConfigMap
@@ -65,6 +73,7 @@ nameReference:
       - { kind: StoreRestore, path: spec/backupRef/name }
   - kind: PersistentVolumeClaim
     fieldSpecs:
+      - { kind: StoreCluster, path: spec/backup/second/volume/claimName }
       - { kind: StoreCluster, path: spec/backup/target/volume/claimName }
       - { kind: StoreCluster, path: spec/bootstrap/restore/from/volume/claimName }
       - { kind: StoreCluster, path: spec/bootstrap/restore/snapshot/from/volume/claimName }

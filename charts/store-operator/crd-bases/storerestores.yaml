@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "274a3f7a4c28a3f1"
+    storecluster.io/schema-hash: da40556b0d1018d6
 spec:
   group: storecluster.io
   names:
@@ -260,11 +260,62 @@ spec:
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                          description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                       required:
                         - container
-                        - credentialsSecretRef
+                      x-kubernetes-validations:
+                        - rule: "has(self.credentialsSecretRef) || has(self.account)"
+                          message: an Azure target requires credentialsSecretRef, or 'account' for workload identity
+                        - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]core[.](windows[.]net|usgovcloudapi[.]net|chinacloudapi[.]cn)/?)?$')"
+                          message: the token of a workload identity is sent only to Azure; remove 'endpoint', or set credentialsSecretRef
                       description: A container in Azure Blob Storage.
+                    gcs:
+                      type: object
+                      properties:
+                        bucket:
+                          type: string
+                          description: "Name of the bucket, which must already exist. Example: backups."
+                          pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^[a-z0-9][a-z0-9._-]+[a-z0-9]$')"
+                              message: must have a valid format, such as backups
+                          maxLength: 222
+                        prefix:
+                          type: string
+                          description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                          pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
+                              message: must have a valid format, such as backups/payments
+                          maxLength: 512
+                        endpoint:
+                          type: string
+                          description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                          pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                          x-kubernetes-validations:
+                            - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
+                              message: "must have a valid format, such as https://storage.googleapis.com"
+                          maxLength: 253
+                        credentialsSecretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: "Name of an object in the same namespace. Example: payments."
+                              pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                              x-kubernetes-validations:
+                                - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                                  message: must have a valid format, such as payments
+                              maxLength: 253
+                          required:
+                            - name
+                          description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                      required:
+                        - bucket
+                      x-kubernetes-validations:
+                        - rule: "has(self.credentialsSecretRef) || !has(self.endpoint) || self.endpoint.matches('^(https://[a-z0-9.-]+[.]googleapis[.]com/?)?$')"
+                          message: the token of a workload identity is sent only to Google; remove 'endpoint', or set credentialsSecretRef
+                      description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                     volume:
                       type: object
                       properties:
@@ -280,10 +331,23 @@ spec:
                         - claimName
                       description: A volume that every member mounts.
                   x-kubernetes-validations:
-                    - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                      message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                    - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
+                      message: a backup target must set exactly one of 's3', 'azure', 'gcs' and 'volume'
                   description: The location of the backups, if it differs from the StoreCluster's own backup target.
                   nullable: true
+                fromSecond:
+                  type: boolean
+                  description: Restores from the second location (spec.backup.second) of the StoreCluster or of backupRef.
+                locationAsOf:
+                  type: string
+                  description: "Reads a bucket or container with versioning as it was at this time, before its backups were deleted or overwritten. Not supported by images of version 0.1.0. Example: 2026-11-27T20:34:00Z."
+                  pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
+                  x-kubernetes-validations:
+                    - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
+                      message: "must have a valid format, such as 2026-11-27T20:34:00Z"
+                    - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
+                      message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
+                  maxLength: 35
                 encryptionKeySecretRef:
                   type: object
                   properties:
@@ -308,7 +372,7 @@ spec:
                   description: The Secret in the same namespace that contains the key to decrypt the backups. Unless 'from' is set, it defaults to the Secret that they were encrypted with. Backups that are encrypted with a public key require a separate Secret with the private key; delete that Secret after the restore.
                 backupSetID:
                   type: string
-                  description: "The backup set to restore, given as the status.backupSetID of a StoreBackup or as a cluster ID. By default, the StoreCluster's current backups are used. To recover to a point in time before an earlier restore, use the StoreCluster's status.formerClusterID. Example: 8e9e05c52164694d."
+                  description: "The backup set to restore, given as the status.backupSetID of a StoreBackup or as a cluster ID. By default, the StoreCluster's current backups are used, or the earlier set that covers 'time' if it precedes the last restore. Example: 8e9e05c52164694d."
                   pattern: "^[0-9a-f]{1,16}$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9a-f]{1,16}$')"
@@ -345,6 +409,9 @@ spec:
                     - Required
                     - IfPossible
                     - None
+                keepSafetyBackup:
+                  type: boolean
+                  description: "Whether the safety backup is exempt from spec.backup.retention until this StoreRestore is deleted. Set it to false to release the backup earlier. Default: true."
                 skipSourceCheck:
                   type: boolean
                   description: Stop the members without first reading the backups in a separate pod. Set it if that pod cannot run, for example because of a ResourceQuota. If the backups are unusable, the cluster is then down until you restore other backups or abandon the restore.
@@ -371,9 +438,15 @@ spec:
                   message: both 'time' and 'revision' are set; set only one, or neither to restore the latest state
                 - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) || has(self.revision))"
                   message: a restore from a member uses all data on its disk; remove 'backupRef', 'from', 'backupSetID', 'time' and 'revision'
-                - rule: "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef == oldSelf.clusterRef) && has(self.tenantRef) == has(oldSelf.tenantRef) && (!has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef) && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.skipSourceCheck) == has(oldSelf.skipSourceCheck) && (!has(self.skipSourceCheck) || self.skipSourceCheck == oldSelf.skipSourceCheck) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
-                  message: all fields of a StoreRestore except 'confirm' are immutable; create a new one
-              description: Specification of the restore. All fields except 'confirm' are immutable.
+                - rule: "!has(self.fromSecond) || !self.fromSecond || !(has(self.from) || has(self.member) || has(self.tenantRef))"
+                  message: fromSecond cannot be combined with 'from', 'member' or 'tenantRef'
+                - rule: "!has(self.locationAsOf) || !(has(self.member) || has(self.tenantRef) || (has(self.from) && has(self.from.volume)))"
+                  message: locationAsOf requires a restore of a cluster from a bucket or container with versioning
+                - rule: "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef == oldSelf.clusterRef) && has(self.tenantRef) == has(oldSelf.tenantRef) && (!has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef) && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.skipSourceCheck) == has(oldSelf.skipSourceCheck) && (!has(self.skipSourceCheck) || self.skipSourceCheck == oldSelf.skipSourceCheck) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && (has(self.fromSecond) && self.fromSecond) == (has(oldSelf.fromSecond) && oldSelf.fromSecond) && has(self.locationAsOf) == has(oldSelf.locationAsOf) && (!has(self.locationAsOf) || self.locationAsOf == oldSelf.locationAsOf) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
+                  message: all fields of a StoreRestore except 'confirm' and 'keepSafetyBackup' are immutable; create a new one
+                - rule: "!has(oldSelf.keepSafetyBackup) || oldSelf.keepSafetyBackup || (has(self.keepSafetyBackup) && !self.keepSafetyBackup)"
+                  message: a released safety backup cannot be kept again
+              description: Specification of the restore. All fields except 'confirm' and 'keepSafetyBackup' are immutable.
             status:
               type: object
               properties:
@@ -513,11 +586,42 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                           required:
                             - container
-                            - credentialsSecretRef
                           description: A container in Azure Blob Storage.
+                        gcs:
+                          type: object
+                          properties:
+                            bucket:
+                              type: string
+                              description: "Name of the bucket, which must already exist. Example: backups."
+                              pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                              maxLength: 222
+                            prefix:
+                              type: string
+                              description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                              pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                              maxLength: 512
+                            endpoint:
+                              type: string
+                              description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                              pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                              maxLength: 253
+                            credentialsSecretRef:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  description: "Name of an object in the same namespace. Example: payments."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  maxLength: 253
+                              required:
+                                - name
+                              description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                          required:
+                            - bucket
+                          description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                         volume:
                           type: object
                           properties:
@@ -530,6 +634,14 @@ spec:
                             - claimName
                           description: A volume that every member mounts.
                       description: The location of the backups. Use it instead of backupRef if there is no StoreBackup.
+                    fromSecond:
+                      type: boolean
+                      description: With backupRef, restores from the second location of the StoreBackup's cluster (spec.backup.second).
+                    locationAsOf:
+                      type: string
+                      description: "Reads a bucket or container with versioning as it was at this time, before its backups were deleted or overwritten. Not supported by images of version 0.1.0. Example: 2026-11-27T20:34:00Z."
+                      pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
+                      maxLength: 35
                     snapshot:
                       type: object
                       properties:
@@ -674,11 +786,42 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                               required:
                                 - container
-                                - credentialsSecretRef
                               description: A container in Azure Blob Storage.
+                            gcs:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                                  maxLength: 222
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                              required:
+                                - bucket
+                              description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                             volume:
                               type: object
                               properties:
@@ -718,6 +861,11 @@ spec:
                       description: "The backup set to restore if the location contains backups of several clusters. Use the status.backupSetID of any StoreBackup of the source cluster. If no clone of that cluster shares the location, you can also use its status.clusterID. Example: 8e9e05c52164694d."
                       pattern: "^[0-9a-f]{1,16}$"
                       maxLength: 16
+                    clusterName:
+                      type: string
+                      description: "Selects the backup set by the NAMESPACE/NAME of its StoreCluster, instead of by backupSetID. If that cluster was restored, the set that covers 'time' is used, or else the latest. Example: shop/orders."
+                      pattern: "^[a-z0-9][-a-z0-9]*/[a-z][-a-z0-9]*$"
+                      maxLength: 104
                     time:
                       type: string
                       description: "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest state if backupRef is not set."
@@ -910,11 +1058,42 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
                               required:
                                 - container
-                                - credentialsSecretRef
                               description: A container in Azure Blob Storage.
+                            gcs:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                                  maxLength: 222
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                              required:
+                                - bucket
+                              description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
                             volume:
                               type: object
                               properties:
@@ -927,6 +1106,163 @@ spec:
                                 - claimName
                               description: A volume that every member mounts.
                           description: The location where the backups are stored.
+                        second:
+                          type: object
+                          properties:
+                            s3:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
+                                  maxLength: 63
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  maxLength: 253
+                                region:
+                                  type: string
+                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
+                                  pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
+                                  maxLength: 63
+                                pathStyle:
+                                  type: boolean
+                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
+                                caSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of a Secret in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                    key:
+                                      type: string
+                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
+                                      pattern: "^[-._a-zA-Z0-9]+$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
+                                serverSideEncryption:
+                                  type: object
+                                  properties:
+                                    algorithm:
+                                      type: string
+                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
+                                      enum:
+                                        - AES256
+                                        - "aws:kms"
+                                    kmsKeyID:
+                                      type: string
+                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
+                                      pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
+                                      maxLength: 2048
+                                  required:
+                                    - algorithm
+                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
+                              required:
+                                - bucket
+                              description: A bucket in Amazon S3 or in an S3-compatible object store.
+                            azure:
+                              type: object
+                              properties:
+                                container:
+                                  type: string
+                                  description: "Name of the container, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9](-?[a-z0-9])*$"
+                                  maxLength: 63
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  maxLength: 512
+                                account:
+                                  type: string
+                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
+                                  pattern: "^[a-z0-9]+$"
+                                  maxLength: 24
+                                endpoint:
+                                  type: string
+                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart. If omitted, the pods use the Microsoft Entra Workload ID of their ServiceAccount, which images of version 0.1.0 do not support.
+                              required:
+                                - container
+                              description: A container in Azure Blob Storage.
+                            gcs:
+                              type: object
+                              properties:
+                                bucket:
+                                  type: string
+                                  description: "Name of the bucket, which must already exist. Example: backups."
+                                  pattern: "^[a-z0-9][a-z0-9._-]+[a-z0-9]$"
+                                  maxLength: 222
+                                prefix:
+                                  type: string
+                                  description: The directory for the backups, such as backups/payments. A leading or trailing slash is ignored.
+                                  pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
+                                  maxLength: 512
+                                endpoint:
+                                  type: string
+                                  description: "URL of the service, for private endpoints and emulators. Default: https://storage.googleapis.com. Example: https://storage.googleapis.com."
+                                  pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
+                                  maxLength: 253
+                                credentialsSecretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      description: "Name of an object in the same namespace. Example: payments."
+                                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                  description: The Secret in the same namespace whose credentials.json contains a service account key. If omitted, the pods use Workload Identity Federation for GKE.
+                              required:
+                                - bucket
+                              description: A bucket in Google Cloud Storage. Not supported by images of version 0.1.0.
+                            volume:
+                              type: object
+                              properties:
+                                claimName:
+                                  type: string
+                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
+                                  pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                                  maxLength: 253
+                              required:
+                                - claimName
+                              description: A volume that every member mounts.
+                          description: The second location, if the cluster has one.
                         encryptionKeySecretRef:
                           type: object
                           properties:
@@ -979,6 +1315,41 @@ spec:
                       type: integer
                       format: int64
                       description: Compressed size of the backup in the backup target, in bytes.
+                    retention:
+                      type: string
+                      description: "Whether a successful backup still exists, checked every five minutes. Kept: a hold protects it. Policy: it expires with spec.backup.retention. Expired: it can no longer be restored. Unknown: it is not kept, and belongs to a backup set from before a restore, whose expiry the agents do not report."
+                    hold:
+                      type: string
+                      description: Name of the hold that keeps the backup. It is recorded before it is requested, and removed on release.
+                    second:
+                      type: object
+                      properties:
+                        id:
+                          type: string
+                          description: ID of the backup in the backup target.
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The store revision that the backup contains.
+                        time:
+                          type: string
+                          format: date-time
+                          description: The point in time that the backup represents.
+                        bytes:
+                          type: integer
+                          format: int64
+                          description: Uncompressed size of the backup, in bytes.
+                        storedBytes:
+                          type: integer
+                          format: int64
+                          description: Compressed size of the backup in the backup target, in bytes.
+                      required:
+                        - id
+                      description: The backup that the hold keeps at the second location, once it exists.
+                    releaseTime:
+                      type: string
+                      format: date-time
+                      description: Time at which the agents first accepted the request to release the backup.
                     conditions:
                       type: array
                       items:
@@ -1019,6 +1390,12 @@ spec:
                       x-kubernetes-list-map-keys:
                         - type
                   description: The full backup that was taken before the restore. After quiesceTime, it has every acknowledged write.
+                earlierHolds:
+                  type: array
+                  items:
+                    type: string
+                  description: The holds of the safety backups that preceded the one in safetyBackup. All are released together.
+                  x-kubernetes-list-type: atomic
                 quiesceTime:
                   type: string
                   format: date-time

@@ -68,9 +68,10 @@ runs without them if watchNamespaces is set.
   resources:
     [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status, storetenants/status]
   verbs: [patch]
-# Used to add and remove the finalizer of a StoreTenant that is moving or whose deletionPolicy is Delete.
+# Used to add and remove the finalizer of a StoreTenant that is moving or whose deletionPolicy is Delete, and
+# that of a StoreBackup or StoreRestore whose backup is kept.
 - apiGroups: [storecluster.io]
-  resources: [storetenants]
+  resources: [storebackups, storerestores, storetenants]
   verbs: [patch]
 # Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is enabled.
 - apiGroups: [storecluster.io]

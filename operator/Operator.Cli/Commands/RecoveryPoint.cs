@@ -19,14 +19,25 @@ sealed record RecoveryPoint(string? Time, long? Revision)
             var milliseconds = point.HasTimeMs ? point.TimeMs : now.ToUnixTimeMilliseconds() - point.AgeMs;
             if (milliseconds >= 0)
                 return FromUnixMilliseconds(milliseconds);
-            result.AddError("--at must not be earlier than 1970.");
+            result.AddError($"{FlagOf(result)} must not be earlier than 1970.");
         }
         catch (FormatException exception)
         {
-            result.AddError($"--at: {exception.Message}.");
+            result.AddError($"{FlagOf(result)}: {exception.Message}.");
         }
         return null;
     }
+
+    /// <summary>Parses the same syntax, but rejects a revision.</summary>
+    public static RecoveryPoint? ParseTime(ArgumentResult result)
+    {
+        var point = Parse(result);
+        if (point is { Revision: not null })
+            result.AddError($"{FlagOf(result)} must be a time or an age, not a revision.");
+        return point;
+    }
+
+    static string FlagOf(ArgumentResult result) => ((OptionResult)result.Parent!).Option.Name;
 
     static RecoveryPoint FromUnixMilliseconds(long milliseconds)
     {

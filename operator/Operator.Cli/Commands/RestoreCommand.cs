@@ -29,9 +29,21 @@ static class RestoreCommand
     static readonly Option<string> BackupSetId = new("--backup-set")
     {
         Description =
-            "ID of the backup set to restore from (backupSetID). Use it to select backups taken before an earlier"
-            + " restore",
+            "ID of the backup set to restore from (backupSetID). By default, the cluster's current set is used, or"
+            + " the earlier one that covers the time in --at",
         HelpName = "ID",
+    };
+
+    static readonly Option<bool> FromSecond = new("--from-second")
+    {
+        Description = "Restore from the second backup location (spec.backup.second)",
+    };
+
+    static readonly Option<RecoveryPoint> LocationAsOf = new("--location-as-of")
+    {
+        Description = "Read a bucket with versioning as it was at this time or age, before its backups were deleted",
+        HelpName = "WHEN",
+        CustomParser = RecoveryPoint.ParseTime,
     };
 
     static readonly Option<string> FromMember = new("--from-member")
@@ -52,7 +64,17 @@ static class RestoreCommand
         Description = "Stop the members without first reading the backups in a separate pod",
     };
 
-    public static readonly Option[] ClusterFlags = [At, Backup, BackupSetId, FromMember, SafetyBackup, SkipSourceCheck];
+    public static readonly Option[] ClusterFlags =
+    [
+        At,
+        Backup,
+        BackupSetId,
+        FromSecond,
+        LocationAsOf,
+        FromMember,
+        SafetyBackup,
+        SkipSourceCheck,
+    ];
 
     public static readonly Argument<string> Tenant = new("TENANT") { Description = "Name of the StoreTenant" };
 
@@ -134,6 +156,8 @@ static class RestoreCommand
                 Revision = parsed.GetValue(At)?.Revision,
                 BackupRef = parsed.GetValue(Backup) is { } backup ? new() { Name = backup } : null,
                 BackupSetId = parsed.GetValue(BackupSetId),
+                FromSecond = parsed.GetValue(FromSecond) ? true : null,
+                LocationAsOf = parsed.GetValue(LocationAsOf)?.Time,
                 Member = parsed.GetValue(FromMember),
                 SafetyBackup = parsed.GetRequiredValue(SafetyBackup),
                 SkipSourceCheck = parsed.GetValue(SkipSourceCheck) ? true : null,

@@ -19,6 +19,7 @@ sealed class StoreBackupController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
+    HoldKeeper holds,
     TimeProvider time
 ) : IReconciler<StoreBackup>
 {
@@ -29,10 +30,22 @@ sealed class StoreBackupController(
 
     public async Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
     {
+        var held = HeldBackups.Of(entity);
+        if (await holds.SyncFinalizerAsync(entity, held, cancellation) is { } synced)
+            return synced;
         var isFinal =
             entity.Status is { IsFinished: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
         if (isFinal || entity.Metadata.DeletionTimestamp is not null)
-            return Result.Done;
+            return await holds.ReconcileAsync(
+                entity,
+                held,
+                step =>
+                    entity with
+                    {
+                        Status = JobConditions.Report(entity, step.Status, time.GetUtcNow().UtcDateTime),
+                    },
+                cancellation
+            );
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.PollInterval);
         var own = ObjectKey.Of(entity);
@@ -50,7 +63,7 @@ sealed class StoreBackupController(
             return unwritten;
 
         if (run.Status.IsFinished)
-            return Result.Done;
+            return Result.After(RunningInterval);
         if (
             run.RequestFrom is { } member
             && cluster is not null

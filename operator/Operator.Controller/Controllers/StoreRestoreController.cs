@@ -7,6 +7,7 @@ using Operator.Controller.Executors;
 using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.Members;
+using Operator.Core.Backup;
 using Operator.Core.Restore;
 using Operator.Core.Status;
 
@@ -23,6 +24,7 @@ sealed class StoreRestoreController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
+    HoldKeeper holds,
     TenantRewinder tenants,
     Action<ObjectKey> enqueueCluster,
     EventRecorder events,
@@ -36,10 +38,13 @@ sealed class StoreRestoreController(
 
     public async Task<Result> ReconcileAsync(StoreRestore entity, CancellationToken cancellation)
     {
+        var held = HeldBackups.Of(entity);
+        if (await holds.SyncFinalizerAsync(entity, held, cancellation) is { } synced)
+            return synced;
         var isFinal =
             entity.Status is { IsFinished: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
         if (isFinal || entity.Metadata.DeletionTimestamp is not null)
-            return Result.Done;
+            return await holds.ReconcileAsync(entity, held, step => WithHolds(entity, step), cancellation);
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.PollInterval);
         return await (
@@ -115,6 +120,16 @@ sealed class StoreRestoreController(
         requestErrors.TryRemove(own, out _);
         return Result.After(run.Status.IsInProgress ? InProgressInterval : WaitingInterval);
     }
+
+    static StoreRestore WithHolds(StoreRestore restore, HoldRun step) =>
+        restore with
+        {
+            Status = restore.Status! with
+            {
+                SafetyBackup = step.Status,
+                EarlierHolds = step.IsReleased ? null : restore.Status.EarlierHolds,
+            },
+        };
 
     static string? FindOtherInProgress(StoreRestore entity, IEnumerable<StoreRestore> restores) =>
         restores

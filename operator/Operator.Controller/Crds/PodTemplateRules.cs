@@ -15,7 +15,7 @@ static class PodTemplateRules
     /// </summary>
     internal const string ReservedVolumes =
         "^(data|etcd-credentials|tls-(client|peer)"
-        + "|(backup|restore)-(login|credentials|ca|authorization|volume|key))$";
+        + "|(backup|backup-second|restore)-(login|credentials|ca|authorization|volume|key))$";
 
     const string Containers = $"['{ContainerNames.Store}', '{ContainerNames.Agent}']",
         InitContainers = $"['{ContainerNames.Restore}']",

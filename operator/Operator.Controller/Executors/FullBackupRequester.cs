@@ -14,8 +14,8 @@ using Operator.Core.Tls;
 namespace Operator.Controller.Executors;
 
 /// <summary>
-/// Requests a full backup from an agent over mTLS. If authentication is enabled, the request also proves knowledge of
-/// the agent's password.
+/// Requests a full backup or its release from an agent over mTLS. If authentication is enabled, the request also
+/// proves knowledge of the agent's password.
 /// </summary>
 sealed class FullBackupRequester(
     KubeApi api,
@@ -26,11 +26,61 @@ sealed class FullBackupRequester(
     TimeProvider time
 )
 {
-    public async Task<ReconcileError?> RequestAsync(
+    public Task<ReconcileError?> RequestAsync(
         StoreCluster cluster,
         MemberName member,
         StoreBackupStatus status,
         IReadOnlyList<V1Pod> pods,
+        CancellationToken cancellation
+    ) =>
+        SendAsync(
+            cluster,
+            member,
+            pods,
+            (agent, password) =>
+                agents.RequestFullBackupAsync(
+                    agent,
+                    member,
+                    status.PreviousFullBackup ?? "",
+                    verify: status.Id,
+                    keep: status.Hold,
+                    password,
+                    cancellation
+                ),
+            cancellation
+        );
+
+    /// <summary>Returns whether the member's agent accepted the release of all the holds.</summary>
+    public async Task<bool> ReleaseAsync(
+        StoreCluster cluster,
+        MemberName member,
+        IReadOnlyList<string> holds,
+        IReadOnlyList<V1Pod> pods,
+        CancellationToken cancellation
+    )
+    {
+        var isAccepted = false;
+        await SendAsync(
+            cluster,
+            member,
+            pods,
+            async (agent, password) =>
+            {
+                isAccepted = true;
+                foreach (var hold in holds)
+                    isAccepted = isAccepted && await agents.ReleaseAsync(agent, hold, password, cancellation);
+                return null;
+            },
+            cancellation
+        );
+        return isAccepted;
+    }
+
+    async Task<ReconcileError?> SendAsync(
+        StoreCluster cluster,
+        MemberName member,
+        IReadOnlyList<V1Pod> pods,
+        Func<MemberEndpoint, string?, Task<ReconcileError?>> send,
         CancellationToken cancellation
     )
     {
@@ -57,13 +107,6 @@ sealed class FullBackupRequester(
         var login = isRoot ? secrets?.Operator : secrets?.Agents;
         if (login?.ReadError is { } rejected)
             return new SecretsUnreadableError("the Secret with the backup agent's password", rejected);
-        return await agents.RequestFullBackupAsync(
-            address,
-            member,
-            status.PreviousFullBackup ?? "",
-            verify: status.Id,
-            isRoot ? OwnedSecret.Text(login?.Secret, SystemUser.SetupKey) : login?.Password,
-            cancellation
-        );
+        return await send(address, isRoot ? OwnedSecret.Text(login?.Secret, SystemUser.SetupKey) : login?.Password);
     }
 }

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 using k8s;
 using k8s.Models;
 using Operator.Api;
@@ -28,7 +27,12 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
             MoveStep.WriteStatus => throw new InvalidOperationException(
                 "WriteStatus is written with the status, not executed"
             ),
-            TenantStep.SetFinalizer set => await SetFinalizerAsync(view.Tenant, set.IsPresent, cancellation),
+            TenantStep.SetFinalizer set => await new FinalizerWriter(api, caches).SetAsync(
+                view.Tenant,
+                StoreTenant.Finalizer,
+                set.IsPresent,
+                cancellation
+            ),
             TenantStep.Delete { Object: V1Service service } => await DeleteAsync(service, cancellation),
             TenantStep.Delete { Object: V1Secret secret } => await DeleteAsync(secret, cancellation),
             TenantStep.Write { Object: V1Service service } => await WriteAsync(service, cancellation),
@@ -86,29 +90,6 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Leade
             && live.HostCluster == tenant.HostCluster
             ? await client.DeleteAsync(tenant.StoreName)
             : ObjectWriter.IgnoreOutdated(error);
-    }
-
-    /// <summary>Reads the finalizers from the API server, because the cache omits those of other controllers.</summary>
-    async Task<ReconcileError?> SetFinalizerAsync(StoreTenant tenant, bool isPresent, CancellationToken cancellation)
-    {
-        var key = ObjectKey.Of(tenant);
-        var (document, error) = await api.GetJsonAsync<StoreTenant>(key, cancellation);
-        using var live = document;
-        if (live is null)
-            return ObjectWriter.IgnoreOutdated(error);
-        var all = ObjectReader.Field(ObjectReader.Field(live.RootElement, "metadata"), "finalizers");
-        var finalizers = all.ValueKind == JsonValueKind.Array ? all.Deserialize<List<string>>()! : [];
-        finalizers.Remove(StoreTenant.Finalizer);
-        if (isPresent)
-            finalizers.Add(StoreTenant.Finalizer);
-        var metadata = new Fields
-        {
-            ["resourceVersion"] = tenant.ResourceVersion(),
-            ["finalizers"] = finalizers.Count == 0 ? null : finalizers,
-        };
-        var response = await api.MergePatchAsync<StoreTenant>(key, new() { ["metadata"] = metadata }, cancellation);
-        // If the last finalizer was removed, the response describes an object that no longer exists.
-        return ObjectWriter.IgnoreOutdated((isPresent ? caches.Update(response) : response).Error);
     }
 
     Task<ReconcileError?> WriteAsync(V1Service rendered, CancellationToken cancellation)

@@ -41,7 +41,7 @@ sealed class Caches
                 where T : class, IKubernetesObject<V1ObjectMeta> =>
                 Watch(store, queues.Clusters, Labels.ManagedByOperator);
 
-            Watch(Clusters, queues.Clusters);
+            reflectors.Add(new Reflector<StoreCluster>(api, scope, null, Clusters, ClusterChanged, time, log, quota));
             Watch(Backups, queues.Backups);
             Watch(Schedules, queues.Schedules);
             Watch(Restores, queues.Restores);
@@ -54,6 +54,22 @@ sealed class Caches
             Watch(Revisions, queues.Clusters, $"{Labels.ManagedByOperator},{SpecRevisions.Label}=true");
             if (networkPolicies)
                 WatchOwned(NetworkPolicies);
+        }
+
+        // The backups and restores of a deleted cluster must lose their finalizers.
+        void ClusterChanged(ObjectKey key)
+        {
+            queues.Clusters.Add(key);
+            if (Clusters.Get(key) is not null)
+                return;
+            foreach (
+                var backup in Backups.All.Where(each =>
+                    each.Namespace() == key.Namespace && each.Spec.Cluster == key.Name
+                )
+            )
+                queues.Backups.Add(ObjectKey.Of(backup));
+            foreach (var restore in RestoresOf(key))
+                queues.Restores.Add(ObjectKey.Of(restore));
         }
     }
 
@@ -127,8 +143,13 @@ sealed class Caches
                 ),
         ];
 
+    /// <summary>Returns a cluster's restores. Deleting one cancels it, even while its finalizer remains.</summary>
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
-        Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
+        Restores.All.Where(restore =>
+            restore.Namespace() == cluster.Namespace
+            && restore.Spec.Cluster == cluster.Name
+            && restore.Metadata.DeletionTimestamp is null
+        );
 
     public V1Pod? SourceCheckOf(ObjectKey cluster, string? restoreUid) =>
         restoreUid is null ? null : Pods.Get(new(cluster.Namespace, SourceCheck.PodName(restoreUid)));

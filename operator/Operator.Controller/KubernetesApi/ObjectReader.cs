@@ -97,7 +97,12 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
-            Finalizers = all.Finalizers?.Contains(StoreTenant.Finalizer) == true ? [StoreTenant.Finalizer] : null,
+            Finalizers = all
+                .Finalizers?.Intersect([StoreTenant.Finalizer, StoreBackup.Finalizer], StringComparer.Ordinal)
+                .ToList()
+                is { Count: > 0 } own
+                ? own
+                : null,
             Labels = Labels.IsRestoredByVelero(all) ? Labels.VeleroMarker : null,
             Annotations = all
                 .Annotations?.Where(pair =>

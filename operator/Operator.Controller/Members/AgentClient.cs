@@ -22,9 +22,9 @@ sealed class AgentClient(MemberDialer dial)
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The maximum size of a response. A response that lists a hundred unusable backups is half this size.
+    /// The maximum size of a response. It allows for more than a thousand holds at each of two locations.
     /// </summary>
-    const int MaxResponseBytes = 64 << 10;
+    const int MaxResponseBytes = 1 << 20;
 
     /// <summary>
     /// Returns the reports of the agents in all running pods, regardless of the health of their members.
@@ -50,7 +50,21 @@ sealed class AgentClient(MemberDialer dial)
             var response = await StatusAsync(pod.Status.PodIP, cancellation);
             if (response is not { HasPlausibleTimes: true } || response.Bounded() is not { } report)
                 return (member, null);
-            return (member, report with { Location = report.Location is null ? null : AgentContainer.LocationOf(pod) });
+            var second =
+                AgentContainer.SecondLocationOf(pod) is { } location && report.Second is not null
+                    ? report.Second with
+                    {
+                        Location = location,
+                    }
+                    : null;
+            return (
+                member,
+                report with
+                {
+                    Location = report.Location is null ? null : AgentContainer.LocationOf(pod),
+                    Second = second,
+                }
+            );
         }
     }
 
@@ -58,6 +72,7 @@ sealed class AgentClient(MemberDialer dial)
     /// <param name="agent">The agent's control endpoint.</param>
     /// <param name="after">The ID of the latest full backup, or an empty string if none exists.</param>
     /// <param name="verify">The ID of the new backup, once it exists and awaits a restore verification.</param>
+    /// <param name="keep">The name of the hold for the new backup. Agents of version 0.1.0 ignore it.</param>
     /// <param name="password">
     /// The agent's password, if authentication is enabled. Only an HMAC that is derived from it is sent.
     /// </param>
@@ -66,14 +81,15 @@ sealed class AgentClient(MemberDialer dial)
         MemberName member,
         string after,
         string? verify,
+        string? keep,
         string? password,
         CancellationToken cancellation
     )
     {
-        var query = verify is null ? $"after={after}" : $"after={after}&verify={Uri.EscapeDataString(verify)}";
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}/full?{query}"));
-        if (password is not null)
-            request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Sign(password, after));
+        var query = $"after={after}{Parameter("verify", verify)}{Parameter("keep", keep)}";
+        using var request = Post(agent, $"/full?{query}", password, $"full after {after}");
+        if (password is not null && keep is not null)
+            request.Headers.Add("X-Keep-Signature", Sign(password, $"keep {keep}"));
         return await SendAsync(
             agent,
             async (client, deadline) =>
@@ -87,6 +103,35 @@ sealed class AgentClient(MemberDialer dial)
             },
             cancellation
         );
+    }
+
+    /// <summary>Requests the release of a hold, and returns whether the agent accepted the request.</summary>
+    public async Task<bool> ReleaseAsync(
+        MemberEndpoint agent,
+        string hold,
+        string? password,
+        CancellationToken cancellation
+    )
+    {
+        using var request = Post(agent, $"/release?keep={Uri.EscapeDataString(hold)}", password, $"release {hold}");
+        using var response = await SendAsync<HttpResponseMessage>(
+            agent,
+            async (client, deadline) =>
+                await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline),
+            cancellation
+        );
+        return response is { IsSuccessStatusCode: true };
+    }
+
+    static string Parameter(string name, string? value) =>
+        value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
+
+    static HttpRequestMessage Post(MemberEndpoint agent, string path, string? password, string signed)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}{path}"));
+        if (password is not null)
+            request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Sign(password, signed));
+        return request;
     }
 
     Task<AgentReport?> StatusAsync(string ip, CancellationToken cancellation)
@@ -130,10 +175,8 @@ sealed class AgentClient(MemberDialer dial)
         }
     }
 
-    static string Sign(string password, string after) =>
-        Convert.ToHexStringLower(
-            HMACSHA256.HashData(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes($"full after {after}"))
-        );
+    static string Sign(string password, string text) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes(text)));
 }
 
 /// <summary>

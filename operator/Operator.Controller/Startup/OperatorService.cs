@@ -132,6 +132,7 @@ sealed partial class OperatorService(
         var authentication = new AuthObserver(api, members, tokens);
         var agents = new AgentClient(MemberConnection.Open);
         var backupRequester = new FullBackupRequester(api, members, agents, authentication, guard, time);
+        var holds = new HoldKeeper(api, caches, agents, backupRequester, guard, events, time);
         var leadership = new NamespaceLeadership(
             api,
             caches.Clusters,
@@ -189,6 +190,7 @@ sealed partial class OperatorService(
             caches,
             agents,
             backupRequester,
+            holds,
             new TenantRewinder(tenantObserver, hosts, caches, guard, time),
             queues.Clusters.Add,
             events,
@@ -199,7 +201,7 @@ sealed partial class OperatorService(
             Run(
                 queues.Backups,
                 caches.Backups,
-                new StoreBackupController(statuses, caches, agents, backupRequester, time)
+                new StoreBackupController(statuses, caches, agents, backupRequester, holds, time)
             ),
             Run(
                 queues.Schedules,

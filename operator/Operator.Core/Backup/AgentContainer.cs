@@ -19,8 +19,8 @@ public static class AgentContainer
         RootUser = "--user=root";
 
     /// <summary>
-    /// The volume in which backups are staged. Staging needs up to four times the size of the store, which could fill
-    /// the data volume. An emptyDir volume is therefore used, even though kubectl drain then needs an extra flag.
+    /// The volume for restore verification and for backups in the format of 0.1.0, which could fill the data volume.
+    /// An emptyDir volume is therefore used, even though kubectl drain then needs an extra flag.
     /// </summary>
     const string Scratch = "backup-scratch";
 
@@ -29,12 +29,11 @@ public static class AgentContainer
         var cluster = pod.Cluster;
         if (cluster.Spec.Backup is not { } backup)
             return;
-        var (mounts, scratchBytes) = (MountsOf(backup), ScratchBytes(cluster.Spec));
+        var (mounts, scratchBytes) = (AllMountsOf(backup), ScratchBytes(cluster.Spec));
         var agent = pod.NewContainer(ContainerNames.Agent, "agent");
         agent.Args =
         [
-            $"--location={mounts.Location}",
-            .. mounts.Arguments(),
+            .. mounts.SelectMany(each => each.Arguments().Prepend($"{each.Flag}location={each.Location}")),
             NameArgument(cluster),
             .. ScheduleArguments(backup),
             .. ConnectionArguments(cluster),
@@ -60,11 +59,19 @@ public static class AgentContainer
             failureThreshold: 6,
             port: "backup"
         );
-        agent.VolumeMounts = [new V1VolumeMount { Name = Scratch, MountPath = "/scratch" }, .. mounts.Mounts()];
+        agent.VolumeMounts =
+        [
+            new V1VolumeMount { Name = Scratch, MountPath = "/scratch" },
+            .. mounts.SelectMany(each => each.Mounts()),
+        ];
         // Set the volume's size limit to twice the space that the agent may use, because the kubelet evicts the
         // member's pod if the limit is exceeded.
         var scratch = new V1EmptyDirVolumeSource { SizeLimit = new($"{2 * scratchBytes}") };
-        pod.AddVolumes([new V1Volume { Name = Scratch, EmptyDir = scratch }, .. mounts.Volumes()]);
+        pod.AddVolumes([
+            new V1Volume { Name = Scratch, EmptyDir = scratch },
+            .. mounts.SelectMany(each => each.Volumes()),
+        ]);
+        WorkloadIdentity.AddLabels(pod.Labels, backup.Targets);
         if (cluster.Spec.IsAuthRequested)
         {
             var login = LoginOf(cluster);
@@ -82,9 +89,13 @@ public static class AgentContainer
     /// result has the same format that agents report. The agent's own report is not trusted, because a compromised
     /// agent could name any location.
     /// </summary>
-    public static string? LocationOf(V1Pod pod)
+    public static string? LocationOf(V1Pod pod) => LocationOf(pod, "--location=");
+
+    /// <inheritdoc cref="LocationOf(V1Pod)"/>
+    public static string? SecondLocationOf(V1Pod pod) => LocationOf(pod, "--second-location=");
+
+    static string? LocationOf(V1Pod pod, string flag)
     {
-        const string flag = "--location=";
         var location = pod
             .Spec?.Containers?.FirstOrDefault(container => container.Name == ContainerNames.Agent)
             ?.Args?.FirstOrDefault(argument => argument.StartsWith(flag, StringComparison.Ordinal))
@@ -100,8 +111,8 @@ public static class AgentContainer
         ) == true;
 
     /// <summary>
-    /// Returns the limit for scratch space, in bytes. The default is twice the space that running backups and restore
-    /// verification need when the store has reached its quota.
+    /// Returns the limit for scratch space, in bytes. The default is twice the space that backups in the format of
+    /// 0.1.0 need when the store has reached its quota. It reserves nothing on the node.
     /// </summary>
     static long ScratchBytes(StoreClusterSpec spec) =>
         (long)
@@ -114,14 +125,23 @@ public static class AgentContainer
 
     /// <summary>Formats an agent's failure for users, replacing mount paths with the names of their Secrets.</summary>
     internal static string DescribeFailure(BackupSpec backup, AgentFailure failure) =>
-        PodVolumes.ReplaceSecretPaths(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
+        AllMountsOf(backup)
+            .Aggregate(failure.Message, (text, each) =>
+                PodVolumes.ReplaceSecretPaths(text, each.Mounts(), each.Volumes())
+            );
 
     /// <summary>Returns the argument that identifies the backups of a StoreCluster, even if it is recreated.</summary>
-    internal static string NameArgument(StoreCluster cluster) =>
-        $"--cluster-name={cluster.Namespace()}/{cluster.Name()}";
+    internal static string NameArgument(StoreCluster cluster) => $"--cluster-name={NameOf(cluster)}";
+
+    internal static string NameOf(StoreCluster cluster) => $"{cluster.Namespace()}/{cluster.Name()}";
 
     internal static BackupMounts MountsOf(BackupSpec backup) =>
         new("backup", backup.Target, backup.EncryptionKeySecret);
+
+    static BackupMounts[] AllMountsOf(BackupSpec backup) =>
+        backup.Second is { } second
+            ? [MountsOf(backup), new("backup-second", second, Key: null) { Flag = "--second-" }]
+            : [MountsOf(backup)];
 
     static IEnumerable<string> ScheduleArguments(BackupSpec backup)
     {

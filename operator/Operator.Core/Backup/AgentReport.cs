@@ -80,6 +80,15 @@ public sealed record AgentReport
     /// <summary>The last restore verification that this agent reports.</summary>
     public AgentVerification? LastVerification { get; init; }
 
+    /// <summary>The holds in the cluster's backup set, or <c>null</c> if the agent has version 0.1.0.</summary>
+    public IReadOnlyList<AgentHold>? Holds { get; init; }
+
+    /// <summary>The report on the second location, if the agent has one.</summary>
+    public AgentReport? Second { get; init; }
+
+    /// <summary>Returns the backup that a hold keeps, or <c>null</c> if the agent does not report the hold.</summary>
+    public AgentBackup? HeldBy(string? hold) => Holds?.FirstOrDefault(each => each.Name == hold)?.Backup;
+
     const int MaxTextLength = 1024;
 
     /// <summary>The failures that prevent an agent from reading the contents of the backup target.</summary>
@@ -109,7 +118,9 @@ public sealed record AgentReport
     public bool HasPlausibleTimes =>
         new[] { RecoverableFrom, RecoverableTo, LastFull?.Time, LastFailure?.At, LastVerification?.At }.All(IsPlausible)
         && (Older ?? []).OfType<RecoveryWindow>().All(each => IsPlausible(each.From) && IsPlausible(each.Until))
-        && (Holes ?? []).OfType<AgentHole>().All(each => IsPlausible(each.From) && IsPlausible(each.Until));
+        && (Holes ?? []).OfType<AgentHole>().All(each => IsPlausible(each.From) && IsPlausible(each.Until))
+        && (Holds ?? []).All(each => IsPlausible(each?.Backup?.Time))
+        && Second?.HasPlausibleTimes != false;
 
     /// <summary>
     /// Returns a copy of the report in which each string is truncated to one short line and each list is limited in
@@ -135,6 +146,11 @@ public sealed record AgentReport
                 ? periods
                 : null,
             LastFull = LastFull is { } full && Sanitize(full.Id) is { } id ? full with { Id = id } : null,
+            Holds = Holds
+                ?.Where(hold => hold is { Name.Length: > 0, Backup.Id.Length: > 0 })
+                .Select(hold => hold with { Backup = hold.Backup with { Id = Sanitize(hold.Backup.Id)! } })
+                .ToList(),
+            Second = Second is null ? null : (Second with { Second = null }).Bounded(),
             LastFailure = LastFailure is { } failure
                 ? failure with
                 {
@@ -215,6 +231,31 @@ static class AgentReports
             ?.First();
     }
 
+    /// <summary>Returns the reports on the second location, of the agents that have one.</summary>
+    public static Dictionary<MemberName, AgentReport> OfSecondLocation(
+        this IReadOnlyDictionary<MemberName, AgentReport> agents
+    ) => agents.Where(pair => pair.Value.Second is not null).ToDictionary(pair => pair.Key, pair => pair.Value.Second!);
+
+    /// <summary>
+    /// Returns a report on whose <paramref name="claim"/> the agents of most members agree, or <c>null</c> if there is
+    /// no such majority. Agents that have not scanned the backup target do not count.
+    /// </summary>
+    public static AgentReport? AgreedOn<T>(
+        this IReadOnlyDictionary<MemberName, AgentReport> agents,
+        StoreCluster? cluster,
+        Func<AgentReport, T> claim
+    )
+    {
+        var members = Math.Max(agents.Count, cluster is null ? 0 : cluster.Status?.Voters ?? cluster.Spec.Replicas);
+        return agents
+            .ByNumber()
+            .Select(pair => pair.Value)
+            .Where(agent => agent.HasScanned)
+            .GroupBy(claim)
+            .FirstOrDefault(same => 2 * same.Count() > members)
+            ?.First();
+    }
+
     /// <summary>Returns the most recent failure of any agent.</summary>
     public static AgentFailure? LastFailure(this IReadOnlyDictionary<MemberName, AgentReport> agents) =>
         agents.ByNumber().Select(pair => pair.Value.LastFailure).OfType<AgentFailure>().MaxBy(failure => failure.At);
@@ -243,6 +284,9 @@ public sealed record AgentHole(DateTimeOffset From, DateTimeOffset Until, long F
 public sealed record AgentAmbiguity(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision);
 
 public sealed record AgentBackup(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes);
+
+/// <summary>A full backup that is exempt from retention until the hold is released.</summary>
+public sealed record AgentHold(string Name, AgentBackup Backup);
 
 /// <summary>A failure that an agent reports.</summary>
 /// <param name="Failure">The kind of failure, as named by the agent.</param>

@@ -15,6 +15,9 @@ namespace Operator.Core.Backup;
 /// <param name="Name">The prefix of the volume names.</param>
 sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyReference? Key)
 {
+    /// <summary>The start of each flag that concerns the location.</summary>
+    public string Flag { get; init; } = "--";
+
     /// <summary>The backup location, such as s3://bucket/prefix or the mount path of the volume.</summary>
     public string Location => Target.Url ?? $"{DirectoryPath}/volume";
 
@@ -23,30 +26,39 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
         if (Target.S3 is { } bucket)
         {
             if (bucket.Endpoint is { } endpoint)
-                yield return $"--s3-endpoint={endpoint}";
+                yield return $"{Flag}s3-endpoint={endpoint}";
             if (bucket.Region is { } region)
-                yield return $"--s3-region={region}";
+                yield return $"{Flag}s3-region={region}";
             if (bucket.PathStyle)
-                yield return "--s3-path-style";
+                yield return $"{Flag}s3-path-style";
             if (bucket.CredentialsSecret is not null)
-                yield return $"--s3-credentials-dir={CredentialsDirectory}";
+                yield return $"{Flag}s3-credentials-dir={CredentialsDirectory}";
             if (bucket.CASecret is { } ca)
-                yield return $"--s3-cacert={DirectoryPath}/ca/{ca.Key}";
+                yield return $"{Flag}s3-cacert={DirectoryPath}/ca/{ca.Key}";
             if (bucket.ServerSideEncryption is { } encryption)
             {
-                yield return $"--s3-encryption={encryption.Algorithm}";
+                yield return $"{Flag}s3-encryption={encryption.Algorithm}";
                 if (encryption.KmsKeyId is { } key)
-                    yield return $"--s3-encryption-key-id={key}";
+                    yield return $"{Flag}s3-encryption-key-id={key}";
             }
         }
 
         if (Target.Azure is { } container)
         {
             if (container.Account is { } account)
-                yield return $"--azure-account={account}";
+                yield return $"{Flag}azure-account={account}";
             if (container.Endpoint is { } endpoint)
-                yield return $"--azure-endpoint={endpoint}";
-            yield return $"--azure-credentials-dir={CredentialsDirectory}";
+                yield return $"{Flag}azure-endpoint={endpoint}";
+            if (container.CredentialsSecret is not null)
+                yield return $"{Flag}azure-credentials-dir={CredentialsDirectory}";
+        }
+
+        if (Target.Gcs is { } google)
+        {
+            if (google.Endpoint is { } endpoint)
+                yield return $"{Flag}gcs-endpoint={endpoint}";
+            if (google.CredentialsSecret is not null)
+                yield return $"{Flag}gcs-credentials-dir={CredentialsDirectory}";
         }
 
         if (Key is not null)
@@ -59,7 +71,7 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
 
     public IEnumerable<V1VolumeMount> Mounts()
     {
-        if (Credentials is not null)
+        if (Target.CredentialsSecret is not null)
             yield return PodVolumes.ReadOnly($"{Name}-credentials", CredentialsDirectory);
         if (Target.S3?.CASecret is not null)
             yield return PodVolumes.ReadOnly($"{Name}-ca", $"{DirectoryPath}/ca");
@@ -71,12 +83,8 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
 
     public IEnumerable<V1Volume> Volumes()
     {
-        if (Credentials is { } credentials)
-            yield return Secret(
-                $"{Name}-credentials",
-                credentials.Name,
-                Target.S3 is null ? AzureTargetSpec.CredentialKeys : S3TargetSpec.CredentialKeys
-            );
+        if (Target.CredentialsSecret is { } credentials)
+            yield return Secret($"{Name}-credentials", credentials.Name, CredentialKeys);
         if (Target.S3?.CASecret is { } ca)
             yield return Secret($"{Name}-ca", ca.Name, ca.Key);
         if (Target.Volume is { } volume)
@@ -89,7 +97,13 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
             yield return Secret($"{Name}-key", key.Name, key.Key);
     }
 
-    LocalReference? Credentials => Target.S3?.CredentialsSecret ?? Target.Azure?.CredentialsSecret;
+    IReadOnlyList<string> CredentialKeys =>
+        Target switch
+        {
+            { S3: not null } => S3TargetSpec.CredentialKeys,
+            { Gcs: not null } => GcsTargetSpec.CredentialKeys,
+            _ => AzureTargetSpec.CredentialKeys,
+        };
 
     string DirectoryPath => $"/etc/store/{Name}";
 

@@ -10,13 +10,12 @@ namespace Operator.Core.Backup;
 /// </summary>
 static class BackupReadyCondition
 {
-    public static ConditionValue? Evaluate(Diagnosis diagnosis)
+    public static ConditionValue? Evaluate(ClusterView view, string? invalidSpec)
     {
-        var view = diagnosis.View;
         if (view.Spec.Backup is not { } backup)
             return null;
-        if (diagnosis.InvalidSpec is { } invalid)
-            return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
+        if (invalidSpec is not null)
+            return ConditionValue.Unknown(Reason.InvalidSpec, invalidSpec);
         if (view.Spec.Suspend)
             return ConditionValue.Unknown(
                 Reason.Suspended,

@@ -10,9 +10,8 @@ namespace Operator.Core.Backup;
 static class BackupReport
 {
     /// <summary>Returns the backup status, or <c>null</c> if spec.backup is not set.</summary>
-    public static BackupStatus? Build(Diagnosis diagnosis)
+    public static BackupStatus? Build(ClusterView view)
     {
-        var view = diagnosis.View;
         if (view.Spec.Backup is not { } backup)
             return null;
         var before = view.Status.Backup;
@@ -34,17 +33,7 @@ static class BackupReport
             RecoverableUntil = TruncateToSeconds(until),
             RecoverableRevision = until is null ? null : trusted.RecoverableRevision,
             FullBackupCount = majority.FullBackups,
-            LastFull =
-                majority.LastFull is { } full && !view.IsInFuture(full.Time.UtcDateTime)
-                    ? new FullBackupStatus
-                    {
-                        Id = full.Id,
-                        Revision = full.Revision,
-                        Time = TruncateToSeconds(full.Time)!.Value,
-                        Bytes = full.Bytes,
-                        StoredBytes = full.StoredBytes,
-                    }
-                    : null,
+            LastFull = majority.LastFull is { } full && !view.IsInFuture(full.Time.UtcDateTime) ? StatusOf(full) : null,
             LastVerification = verification,
             LastSuccessfulVerificationTime =
                 verification is { Passed: true } ? verification.Time
@@ -53,6 +42,16 @@ static class BackupReport
         };
         return ShouldUpdate(before, fresh, backup) ? fresh : before;
     }
+
+    public static FullBackupStatus StatusOf(AgentBackup full) =>
+        new()
+        {
+            Id = full.Id,
+            Revision = full.Revision,
+            Time = TruncateToSeconds(full.Time)!.Value,
+            Bytes = full.Bytes,
+            StoredBytes = full.StoredBytes,
+        };
 
     /// <summary>
     /// Returns the latest restore verification. The result in the status is used as a fallback, because an agent loses

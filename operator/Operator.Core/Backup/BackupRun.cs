@@ -13,8 +13,8 @@ namespace Operator.Core.Backup;
 ///    backup is the latest, or agree that none exists. The status then changes to Running and records that backup.
 /// 2. Every reconcile requests a newer full backup from an agent. The request is idempotent, so the agent takes only
 ///    one backup.
-/// 3. A newer full backup appears, and the status records it. With spec.verify, the requests continue until an agent
-///    reports a restore verification of that backup.
+/// 3. A newer full backup appears with its hold, and the status records it. With spec.verify, the requests continue
+///    until an agent reports a restore verification of that backup. <see cref="HoldRun"/> takes over from there.
 /// After a crash, the next reconcile resumes from the recorded status. A full backup that was already running at the
 /// time of the request also satisfies the request, because subsequent incremental backups cover any later writes.
 /// </remarks>
@@ -23,6 +23,9 @@ namespace Operator.Core.Backup;
 /// </param>
 public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom = null)
 {
+    /// <summary>How long the report of a standby agent can lag behind the active agent's, with a margin.</summary>
+    static readonly TimeSpan MaxStandbyLag = TimeSpan.FromSeconds(90);
+
     /// <summary>Computes the new status and the request to send.</summary>
     /// <param name="cluster">The referenced StoreCluster, or <c>null</c> if it does not exist.</param>
     /// <param name="agents">The reports of the agents that responded.</param>
@@ -55,14 +58,14 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
         if (SourceChanged(status, cluster) is { } change)
             return new BackupRun(Fail(status, change, now));
         if (
-            MajorityReport(agents, cluster) is { LastFull: { } full } newest
+            Candidate(status.Hold, agents, cluster) is var (newest, full)
             && IsNewer(full, status.PreviousFullBackup, started)
         )
         {
             status = Record(status, newest, full);
             var verification = VerificationOf(full, agents);
             if (backup.Spec.Verify != true || verification is { Problem: null })
-                return new BackupRun(Succeed(status, now));
+                return new BackupRun(Succeed(status, agents, cluster, now));
             if (verification is not null)
                 return new BackupRun(Fail(status, $"restore verification failed: {verification.Problem}", now));
         }
@@ -114,9 +117,22 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             return Pending(
                 $"waiting for a majority of agents to report the same backups{LastFailureSuffix(cluster, agents)}"
             );
+        // A backup that the standby agents have not seen yet predates the request. The wait is bounded, because the
+        // active agent may be compromised.
+        if (
+            agents.Values.Any(agent => agent is { Active: true, HasScanned: true } && agent.LastFull != seen.LastFull)
+            && now - (waitingSince ?? now) < MaxStandbyLag
+        )
+            return PendingWithTimeout(
+                "waiting for the standby agents to report the latest backup",
+                int.MaxValue,
+                waitingSince ?? now,
+                now
+            );
         return new StoreBackupStatus
         {
             Phase = StoreBackupStatus.Running,
+            Hold = backup.Spec.Keep == false ? null : HoldRun.NameOf(backup.Metadata),
             Message = "requesting a full backup from an agent",
             Cluster = backup.Spec.Cluster,
             ClusterId = id,
@@ -190,13 +206,27 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
             CompletedAt = now,
         };
 
-    static StoreBackupStatus Succeed(StoreBackupStatus status, DateTime now) =>
-        status with
+    static StoreBackupStatus Succeed(
+        StoreBackupStatus status,
+        IReadOnlyDictionary<MemberName, AgentReport> agents,
+        StoreCluster? cluster,
+        DateTime now
+    )
+    {
+        var isKept = agents.AgreedOn(cluster, agent => agent.HeldBy(status.Hold))?.HeldBy(status.Hold) is not null;
+        return status with
         {
             Phase = StoreBackupStatus.Succeeded,
-            Message = null,
+            Retention = isKept ? StoreBackupStatus.Kept : StoreBackupStatus.Policy,
+            Message =
+                isKept || status.Hold is null
+                    ? null
+                    : "the backup is not kept, because agents of version 0.1.0 do not support holds; it expires with"
+                        + " spec.backup.retention",
+            Hold = agents.Values.Any(agent => agent.Holds is not null) ? status.Hold : null,
             CompletedAt = now,
         };
+    }
 
     /// <summary>Returns the restore verification of a full backup. A failure takes precedence over a success.</summary>
     static AgentVerification? VerificationOf(AgentBackup full, IReadOnlyDictionary<MemberName, AgentReport> agents) =>
@@ -225,16 +255,23 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom
     /// <c>null</c> if there is no majority yet. Each agent lists the backup target independently. A single agent is not
     /// trusted, because a restore could otherwise discard the current state in favor of a backup that does not exist.
     /// </summary>
-    static AgentReport? MajorityReport(IReadOnlyDictionary<MemberName, AgentReport> agents, StoreCluster? cluster)
+    static AgentReport? MajorityReport(IReadOnlyDictionary<MemberName, AgentReport> agents, StoreCluster? cluster) =>
+        agents.AgreedOn(cluster, agent => (agent.Directory, agent.LastFull));
+
+    /// <summary>
+    /// Returns the backup that may satisfy the request according to a majority of agents, and one of their reports.
+    /// This is the held backup if the agents support holds, and otherwise the latest.
+    /// </summary>
+    static (AgentReport Report, AgentBackup Full)? Candidate(
+        string? hold,
+        IReadOnlyDictionary<MemberName, AgentReport> agents,
+        StoreCluster? cluster
+    )
     {
-        var members = Math.Max(agents.Count, cluster is null ? 0 : cluster.Status?.Voters ?? cluster.Spec.Replicas);
-        return agents
-            .ByNumber()
-            .Select(pair => pair.Value)
-            .Where(agent => agent.HasScanned)
-            .GroupBy(agent => (agent.Directory, agent.LastFull))
-            .FirstOrDefault(same => 2 * same.Count() > members)
-            ?.First();
+        AgentBackup? Of(AgentReport agent) => hold is null || agent.Holds is null ? agent.LastFull : agent.HeldBy(hold);
+        return agents.AgreedOn(cluster, agent => (agent.Directory, Of(agent))) is { } agreed && Of(agreed) is { } full
+            ? (agreed, full)
+            : null;
     }
 
     /// <summary>

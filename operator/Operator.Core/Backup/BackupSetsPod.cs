@@ -33,10 +33,12 @@ public static class BackupSetsPod
             SecurityContext = agent.SecurityContext,
             VolumeMounts = [.. mounts.Mounts()],
         };
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal);
+        WorkloadIdentity.AddLabels(labels, backup.Target);
         return new V1Pod
         {
             // The pod has none of the cluster's labels, so that no Service selects it.
-            Metadata = new() { GenerateName = $"{cluster.Name()}-backup-sets-" },
+            Metadata = new() { GenerateName = $"{cluster.Name()}-backup-sets-", Labels = UserLabels.Normalize(labels) },
             Spec = new()
             {
                 Containers = [list],

@@ -26,13 +26,9 @@ public static class ReferencedSecrets
 
     public static IReadOnlyList<string> Names(StoreClusterSpec spec) =>
         [
-            .. new[]
-            {
-                spec.Backup?.Target.S3?.CredentialsSecret?.Name,
-                spec.Backup?.Target.S3?.CASecret?.Name,
-                spec.Backup?.Target.Azure?.CredentialsSecret.Name,
-                spec.Backup?.EncryptionKeySecret?.Name,
-            }
+            .. (spec.Backup?.Targets ?? [])
+                .SelectMany(target => new[] { target.CredentialsSecret?.Name, target.S3?.CASecret?.Name })
+                .Append(spec.Backup?.EncryptionKeySecret?.Name)
                 .Concat((spec.PodTemplate?.Spec?.ImagePullSecrets ?? []).Select(secret => secret.Name))
                 .OfType<string>()
                 .Distinct(StringComparer.Ordinal),
@@ -51,12 +47,13 @@ public static class ReferencedSecrets
         BackupKeyReference? restored
     ) =>
         [
-            .. new[]
-            {
-                ValidateCredentials(backup.Target, @namespace, secrets),
-                ValidateCA(backup.Target, @namespace, secrets),
-                ValidateKey(backup, @namespace, secrets, isInUse: backup.EncryptionKeySecret == restored),
-            }.OfType<SecretError>(),
+            .. backup
+                .Targets.SelectMany(target =>
+                    new[] { ValidateCredentials(target, @namespace, secrets), ValidateCA(target, @namespace, secrets) }
+                )
+                .Append(ValidateKey(backup, @namespace, secrets, isInUse: backup.EncryptionKeySecret == restored))
+                .OfType<SecretError>()
+                .Distinct(),
         ];
 
     /// <summary>
@@ -89,22 +86,27 @@ public static class ReferencedSecrets
         IReadOnlyDictionary<string, V1Secret> secrets
     )
     {
-        if ((target.S3?.CredentialsSecret ?? target.Azure?.CredentialsSecret) is not { Name: var name })
+        if (target.CredentialsSecret is not { Name: var name })
             return null;
-        var entries = target.S3 is null ? AzureKeys[..1] : S3Keys;
+        var example = target switch
+        {
+            { S3: not null } => string.Join(' ', S3Keys.Select(entry => $"--from-literal={entry}=...")),
+            { Gcs: not null } => $"--from-file={GcsTargetSpec.CredentialKeys[0]}=FILE",
+            _ => $"--from-literal={AzureKeys[0]}=...",
+        };
         if (!secrets.TryGetValue(name, out var secret))
             return new SecretError(
                 Reason.SecretMissing,
                 $"Secret {name} does not exist; create it with the credentials for the backup target: kubectl create"
-                    + $" secret generic {name} -n {@namespace}"
-                    + $" {string.Join(' ', entries.Select(entry => $"--from-literal={entry}=..."))}"
+                    + $" secret generic {name} -n {@namespace} {example}"
             );
+        var alternatives = target.Gcs is null ? AzureKeys : GcsTargetSpec.CredentialKeys;
         if (target.S3 is null)
-            return AzureKeys.Any(entry => Entry(secret, entry) is not null)
+            return alternatives.Any(entry => Entry(secret, entry) is not null)
                 ? null
                 : new SecretError(
                     Reason.SecretInvalid,
-                    $"Secret {name} has none of the keys {string.Join(", ", AzureKeys)}; add one of them"
+                    $"Secret {name} has none of the keys {string.Join(", ", alternatives)}; add one of them"
                 );
         return S3Keys.FirstOrDefault(entry => Entry(secret, entry) is null) is { } missing
             ? new SecretError(

@@ -258,6 +258,7 @@ public sealed record ScheduleRun(
             {
                 ClusterRef = schedule.Spec.ClusterRef,
                 TimeoutSeconds = schedule.Spec.TimeoutSeconds,
+                Keep = false,
             },
         };
 

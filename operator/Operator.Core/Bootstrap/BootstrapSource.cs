@@ -45,6 +45,10 @@ static partial class BootstrapSource
                 LocationOf(restore.Snapshot?.From),
                 restore.Snapshot?.Path
             )
+                // These are appended only if they are set, so that the fingerprints of version 0.1.0 stay valid.
+                + (restore.FromSecond == true ? "\nsecond" : "")
+                + (restore.LocationAsOf is { } asOf ? $"\nas of {asOf}" : "")
+                + (restore.ClusterName is { } name ? $"\nof {name}" : "")
         );
 
     static string? LocationOf(BackupTargetSpec? target) =>
@@ -54,6 +58,7 @@ static partial class BootstrapSource
             { Azure: { Account: { } account } container } =>
                 $"azblob://{account}@{container.Container}/{container.Prefix}",
             { Azure: { } container } => $"azblob://{container.Container}/{container.Prefix}",
+            { Gcs: { } bucket } => $"gs://{bucket.Bucket}/{bucket.Prefix}",
             { Volume: { } volume } => volume.ClaimName,
             _ => null,
         };

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Operator.Api;
+using Operator.Core.Backup;
 using Operator.Core.Model;
 using Operator.Core.Workload;
 
@@ -29,7 +30,8 @@ public static class RestoreContainer
         if (member.Mode.Kind != BootstrapKind.Seed)
             return;
         // Status contains the restore source with any StoreBackup reference already resolved.
-        var mounts = (cluster.Status?.Restore ?? cluster.Spec.Bootstrap?.Restore) is { } restore
+        var restore = cluster.Status?.Restore ?? cluster.Spec.Bootstrap?.Restore;
+        var mounts = restore is not null
             ? RestoreMounts.Build(ContainerNames.Restore, restore, pod.Platform)
             : ExistingBackups.Mounts(pod);
         if (mounts is null)
@@ -53,6 +55,7 @@ public static class RestoreContainer
         container.VolumeMounts = [PodVolumes.Data(), .. mounts.Mounts];
         pod.Spec.InitContainers = [container, .. pod.Spec.InitContainers ?? []];
         pod.AddVolumes(mounts.Volumes);
+        WorkloadIdentity.AddLabels(pod.Labels, restore?.From, restore?.Snapshot?.From);
     }
 
     /// <summary>

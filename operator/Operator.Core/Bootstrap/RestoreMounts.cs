@@ -91,6 +91,10 @@ sealed record RestoreMounts(
 
     static IEnumerable<string> RecoveryPointArguments(RestoreSpec restore)
     {
+        if (restore.LocationAsOf is { } asOf)
+            yield return $"--location-as-of={WithoutNanoseconds(asOf)}";
+        if (restore.ClusterName is { } name)
+            yield return $"--cluster-name={name}";
         if (restore.BackupSetId is { } cluster)
             yield return $"--backup-set={cluster.PadLeft(16, '0')}";
         if (restore.Time is { } time)

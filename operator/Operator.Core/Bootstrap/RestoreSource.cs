@@ -28,7 +28,7 @@ public closed record RestoreSource
             return new Resolved(requested);
         return named?.Status switch
         {
-            _ when named is null => new Pending(
+            _ when named is null or { Metadata.DeletionTimestamp: not null } => new Pending(
                 Reason.BackupMissing,
                 $"StoreBackup {name} does not exist in this namespace; waiting for it to be created"
             ),
@@ -37,16 +37,9 @@ public closed record RestoreSource
                 $"StoreBackup {name} failed: {failed.Message}; restore from another backup, or delete this one and"
                     + $" recreate it with the same name"
             ),
-            { Phase: StoreBackupStatus.Succeeded, Source: { } source, Revision: { } revision } backup => new Resolved(
-                new RestoreSpec
-                {
-                    From = source.Target,
-                    EncryptionKeySecret = requested.EncryptionKeySecret ?? source.EncryptionKeySecret,
-                    BackupSetId = backup.BackupSetId,
-                    Time = requested.Time,
-                    Revision = requested is { Time: null, Revision: null } ? revision : requested.Revision,
-                    AsOf = requested is { Time: null, Revision: null } ? EndOfSecond(backup.Time) : requested.AsOf,
-                }
+            { Phase: StoreBackupStatus.Succeeded, Source: not null, Revision: not null } backup => OfBackup(
+                requested,
+                backup
             ),
             { Phase: StoreBackupStatus.Succeeded } => new Pending(
                 Reason.BackupFailed,
@@ -58,6 +51,36 @@ public closed record RestoreSource
                 $"waiting for StoreBackup {name} to complete: {status?.Message ?? "it has not been reconciled yet"}"
             ),
         };
+    }
+
+    static RestoreSource OfBackup(RestoreSpec requested, StoreBackupStatus backup)
+    {
+        var isSecond = requested.FromSecond == true;
+        if ((isSecond ? backup.Source!.Second : backup.Source!.Target) is not { } target)
+            return new Pending(
+                Reason.BackupFailed,
+                $"StoreBackup {requested.Backup} was taken without a second location; omit fromSecond"
+            );
+        var isWhole = requested is { Time: null, Revision: null };
+        if (isWhole && !isSecond && requested.LocationAsOf is null && backup.Retention == StoreBackupStatus.Expired)
+            return new Pending(
+                Reason.BackupFailed,
+                $"StoreBackup {requested.Backup} has expired; restore another backup"
+            );
+        // Each location takes its own full backup, and only that one outlives the recovery window.
+        var second = isSecond ? backup.Second : null;
+        return new Resolved(
+            new RestoreSpec
+            {
+                From = target,
+                LocationAsOf = requested.LocationAsOf,
+                EncryptionKeySecret = requested.EncryptionKeySecret ?? backup.Source.EncryptionKeySecret,
+                BackupSetId = backup.BackupSetId,
+                Time = requested.Time,
+                Revision = isWhole ? second?.Revision ?? backup.Revision : requested.Revision,
+                AsOf = isWhole ? EndOfSecond(second?.Time ?? backup.Time) : requested.AsOf,
+            }
+        );
     }
 
     /// <summary>A status may have only the whole seconds of a backup's time.</summary>

@@ -13,6 +13,8 @@ public sealed record PodBuilder(StoreCluster Cluster, string Image, PlatformPoli
 {
     public Dictionary<string, string> Annotations { get; } = [];
 
+    public Dictionary<string, string> Labels { get; } = [];
+
     public V1Container Store => Spec.Containers[0];
 
     /// <summary>Creates a container that runs the store's binary without privileges.</summary>

@@ -26,6 +26,8 @@ static class RestorePlan
         if (resolved is RestoreSource.Pending awaited)
             return (null, awaited.Message);
         var source = ((RestoreSource.Resolved)resolved).Restore;
+        if (NeedsEarlierSet(spec, source, context))
+            source = source with { BackupSetId = null, ClusterName = AgentContainer.NameOf(context.Cluster!) };
         return (CheckPrivateKey(source, context) ?? CheckRecoveryWindow(source, context)) is { } blocker
             ? (null, blocker)
             : (WithIncarnation(source, context), null);
@@ -86,6 +88,8 @@ static class RestorePlan
         {
             BackupRef = spec.BackupRef,
             From = spec.From,
+            FromSecond = spec.FromSecond,
+            LocationAsOf = spec.LocationAsOf,
             EncryptionKeySecret = spec.EncryptionKeySecret,
             BackupSetId = spec.BackupSetId,
             Time = spec.Time,
@@ -100,11 +104,17 @@ static class RestorePlan
                 spec.From is null ? requested : requested with { BackupSetId = own },
                 context.ReferencedBackup
             );
+        if (spec.FromSecond == true && cluster.Spec.Backup?.Second is null)
+            return new RestoreSource.Pending(
+                Reason.BackupMissing,
+                $"StoreCluster {spec.Cluster} has no spec.backup.second; create a new StoreRestore without fromSecond"
+            );
         return cluster.Spec.Backup is { } backup
             ? new RestoreSource.Resolved(
                 requested with
                 {
-                    From = backup.Target,
+                    From = spec.FromSecond == true ? backup.Second : backup.Target,
+                    FromSecond = null,
                     EncryptionKeySecret = spec.EncryptionKeySecret ?? backup.EncryptionKeySecret,
                     BackupSetId = own,
                 }
@@ -117,26 +127,69 @@ static class RestorePlan
     }
 
     /// <summary>
+    /// Returns whether the requested time precedes the cluster's last restore. The store then selects the backup set.
+    /// The periods of these sets have ended, so the <see cref="SourceCheck"/> and the seed select the same one.
+    /// </summary>
+    static bool NeedsEarlierSet(StoreRestoreSpec spec, RestoreSpec source, RestoreContext context)
+    {
+        var (cluster, status) = (context.Cluster!, context.Cluster!.Status!);
+        var wasRestored =
+            status.InPlaceRestore is not null
+            || cluster.Spec.Bootstrap?.ExistingBackups == BootstrapSpec.RestoreBackups;
+        if (!wasRestored || spec is not { Time: { } text, BackupSetId: null, BackupRef: null })
+            return false;
+        var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
+        if (time.UtcDateTime >= status.BootstrappedAt)
+            return false;
+        // Only the source check can tell whether an earlier set covers the time.
+        if (spec.SkipSourceCheck == true && IsAvailable(status))
+            return false;
+        // Version 0.1.0, which has no holds either, selects only the latest set.
+        if (context.Agents.MajorityReport() is { Holds: null })
+            return false;
+        // A cluster that has resumed from its volumes has backups from before its bootstrap time.
+        var known = AgentsOf(source, context)?.TrustedReport();
+        return !(time >= (known?.Older is [var oldest, ..] ? oldest.From : known?.RecoverableFrom));
+    }
+
+    /// <summary>Returns the agents' reports on the source, or <c>null</c> if they do not read it.</summary>
+    static IReadOnlyDictionary<MemberName, AgentReport>? AgentsOf(RestoreSpec source, RestoreContext context) =>
+        context.Cluster!.Spec.Backup switch
+        {
+            _ when source.LocationAsOf is not null => null,
+            { Target: var target } when target == source.From => context.Agents,
+            { Second: { } second } when second == source.From => context.Agents.OfSecondLocation(),
+            _ => null,
+        };
+
+    static bool IsAvailable(StoreClusterStatus status) =>
+        Conditions.Find(status.Conditions, ConditionTypes.Available)?.Status == "True";
+
+    /// <summary>
     /// Uses the cluster's incarnation ID instead of its cluster ID to select the backup set. A clone of the cluster has
     /// the same cluster ID and may share the backup target.
     /// </summary>
     static RestoreSpec WithIncarnation(RestoreSpec source, RestoreContext context) =>
-        source.BackupSetId is { } id && id == context.Cluster!.Status!.ClusterId && OwnBackupSet(context) is { } own
+        source.BackupSetId is { } id
+        && id == context.Cluster!.Status!.ClusterId
+        && OwnBackupSet(source, context) is { } own
             ? source with
             {
                 BackupSetId = own,
             }
             : source;
 
-    static string? OwnBackupSet(RestoreContext context) =>
-        context.Agents.MajorityReport()?.BackupSetId ?? context.Cluster!.Status!.Backup?.BackupSetId;
+    static string? OwnBackupSet(RestoreSpec source, RestoreContext context) =>
+        (AgentsOf(source, context) ?? context.Agents).MajorityReport()?.BackupSetId
+        ?? (context.Cluster!.Status!.Backup ?? context.Cluster.Status.SecondBackup)?.BackupSetId;
 
     /// <summary>
     /// Rejects a restore that uses the backup agents' Secret if that Secret contains no private key. This check must
     /// run before the cluster is stopped, because the restore would otherwise fail with the cluster already down.
     /// </summary>
     static string? CheckPrivateKey(RestoreSpec source, RestoreContext context) =>
-        context.Cluster is { Status.Backup.PublicKey: { } key, Spec.Backup.EncryptionKeySecret: { } agents }
+        context.Cluster is { Status: { } status, Spec.Backup.EncryptionKeySecret: { } agents }
+        && (status.Backup?.PublicKey ?? status.SecondBackup?.PublicKey) is { } key
         && source.EncryptionKeySecret == agents
             ? $"the backups are encrypted with public key {key}, and Secret {agents.Name} does not contain the private"
                 + $" key; create a new StoreRestore whose encryptionKeySecretRef refers to the Secret with the private"
@@ -150,15 +203,14 @@ static class RestorePlan
     public static string? CheckRecoveryWindow(RestoreSpec source, RestoreContext context)
     {
         var status = context.Cluster!.Status!;
-        var backup = context.Cluster.Spec.Backup;
-        if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
+        if (status.ClusterId is null || source.BackupSetId is not { } id || AgentsOf(source, context) is not { } agents)
             return null;
-        if (id != status.ClusterId && id != OwnBackupSet(context))
+        if (id != status.ClusterId && id != OwnBackupSet(source, context))
             return null;
         // Agents need their members, so the window is unknown after a disaster. Only a cluster that still serves has
         // something to lose if the restore container then finds no backup.
-        if (context.Agents.TrustedReport() is not { } known)
-            return Conditions.Find(status.Conditions, ConditionTypes.Available)?.Status == "True"
+        if (agents.TrustedReport() is not { } known)
+            return IsAvailable(status)
                 ? "waiting for the backup agents to inspect the backups; see the BackupReady condition"
                 : null;
         if (known.RecoverableTo is not { } until || known.RecoverableFrom is not { } first)

@@ -177,10 +177,16 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         var loss = planned.CurrentRevision is { } current ? $" The cluster is currently at revision {current}." : "";
         var kept = SafetyBackup.IsNeeded(spec, cluster) ? ", but kept in a safety backup that is taken first" : "";
         var currentValue = spec.Confirm is { } actual ? $" (currently {actual})" : "";
-        var set = spec.BackupSetId is { } id ? $" in backup set {id}" : "";
+        var set =
+            spec.BackupSetId is { } id ? $" in backup set {id}"
+            : planned.Source!.ClusterName is not null ? " in the backup set that covers that time"
+            : "";
+        var location =
+            (spec.FromSecond == true ? ", from the second location" : "")
+            + (spec.LocationAsOf is { } asOf ? $", reading the location as it was at {asOf}" : "");
         return $"set spec.confirm to {ConfirmationFor(cluster)}{currentValue} to restore StoreCluster {spec.Cluster} to"
-            + $" {RestorePlan.Describe(planned.Source!)}{set}.{loss} Writes after the recovery point will be"
-            + $" removed from the cluster{kept}. The cluster is unavailable until the restore completes, and its"
+            + $" {RestorePlan.Describe(planned.Source!)}{set}{location}.{loss} Writes after the recovery point will"
+            + $" be removed from the cluster{kept}. The cluster is unavailable until the restore completes, and its"
             + $" current volumes are retained until you release them"
             + SiteAdvice.BeforeRepair(cluster);
     }

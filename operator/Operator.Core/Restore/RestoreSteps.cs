@@ -32,6 +32,7 @@ public sealed record BeginInPlaceRestore(RestoreSpec Source, InPlaceRestoreStatu
                 now
             ),
             Backup = null,
+            SecondBackup = null,
             // The restore reverts the passwords to those in the backup, so they must be set again.
             Auth = status.Auth is { } auth ? auth with { RootSecretVersion = null, AgentLogin = null } : null,
         };

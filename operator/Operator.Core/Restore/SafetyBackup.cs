@@ -35,9 +35,8 @@ static class SafetyBackup
         // restore could proceed without it.
         if (context.Cluster.Spec.Suspend)
             return new RestoreRun(
-                status with
+                StartOver(status) with
                 {
-                    SafetyBackup = null,
                     StartedAt = null,
                     Message =
                         $"waiting for the safety backup: StoreCluster {restore.Spec.Cluster} is suspended; set"
@@ -85,7 +84,7 @@ static class SafetyBackup
     {
         var quiesce = context.Cluster!.Status!.Quiesce!;
         if (status.QuiescedAt != quiesce.StartedAt)
-            status = status with { QuiescedAt = quiesce.StartedAt, SafetyBackup = null };
+            status = StartOver(status) with { QuiescedAt = quiesce.StartedAt };
         var backup = AsStoreBackup(restore, status);
         // Only the deadline limits this backup.
         backup = backup with { Spec = backup.Spec with { TimeoutSeconds = int.MaxValue } };
@@ -133,10 +132,30 @@ static class SafetyBackup
             )
             .ToDictionary();
 
+    /// <summary>Forgets the current backup, except for its hold, which must still be released.</summary>
+    static StoreRestoreStatus StartOver(StoreRestoreStatus status) =>
+        status with
+        {
+            SafetyBackup = null,
+            EarlierHolds = status.SafetyBackup?.Hold is { } hold
+                ? [.. status.EarlierHolds ?? [], hold]
+                : status.EarlierHolds,
+        };
+
     static StoreBackup AsStoreBackup(StoreRestore restore, StoreRestoreStatus status) =>
         new()
         {
-            Spec = new StoreBackupSpec { ClusterRef = new() { Name = restore.Spec.Cluster } },
+            // The name of the hold is derived from this metadata, and must differ for each backup.
+            Metadata = new()
+            {
+                Name = $"safety-{(status.EarlierHolds?.Count ?? 0) + 1}.{restore.Metadata.Name}",
+                Uid = restore.Metadata.Uid,
+            },
+            Spec = new StoreBackupSpec
+            {
+                ClusterRef = new() { Name = restore.Spec.Cluster },
+                Keep = restore.Spec.KeepSafetyBackup,
+            },
             Status = status.SafetyBackup,
         };
 

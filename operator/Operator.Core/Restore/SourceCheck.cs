@@ -1,5 +1,6 @@
 using k8s.Models;
 using Operator.Api;
+using Operator.Core.Backup;
 using Operator.Core.Bootstrap;
 using Operator.Core.Model;
 using Operator.Core.Workload;
@@ -75,7 +76,9 @@ public static class SourceCheck
         // With a scratch directory, the dry run also unpacks the backups and measures their data.
         pod.Volumes = [.. pod.Volumes, new V1Volume { Name = ScratchVolume, EmptyDir = new() }];
         container.VolumeMounts.Add(new V1VolumeMount { Name = ScratchVolume, MountPath = RestoreMounts.ScratchPath });
-        return CheckPod.Build(view, PodName(restore.Uid()), restore, annotation, pod);
+        var check = CheckPod.Build(view, PodName(restore.Uid()), restore, annotation, pod);
+        WorkloadIdentity.AddLabels(check.Metadata.Labels, source.From);
+        return check;
     }
 
     static V1ContainerStateTerminated? Exit(V1Pod? pod) => CheckPod.StateOf(pod, ContainerNames.Restore)?.Terminated;

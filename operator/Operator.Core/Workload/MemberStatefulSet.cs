@@ -53,6 +53,8 @@ public static class MemberStatefulSet
             feature.ConfigureMember(builder, new MemberIdentity(member, mode, clusterToken));
         foreach (var (key, value) in builder.Annotations)
             podAnnotations[key] = value;
+        foreach (var (key, value) in builder.Labels)
+            podLabels[key] = value;
         var pod = PodMerge.Apply(builder.Spec, cluster.Spec.PodTemplate?.Spec);
         PodMerge.RemoveUnused(pod);
         ClaimVolumes.MountOnce(pod);
@@ -118,7 +120,7 @@ public static class MemberStatefulSet
         var added = InheritedMetadata.ForPods(pod.Cluster.Spec);
         var metadata = new V1ObjectMeta
         {
-            Labels = UserLabels.Normalize(added?.Labels),
+            Labels = UserLabels.Normalize(UserLabels.Merge(pod.Labels, added?.Labels)),
             Annotations = UserLabels.Merge(pod.Annotations, added?.Annotations),
         };
         // The external address differs per member, but all members must restart when external addresses are enabled or

@@ -27,6 +27,7 @@ public sealed class FieldTests
         "spec.shadow.rejoin",
         "spec.suspend",
         "spec.bootstrap.restore.backupRef.name",
+        "spec.bootstrap.restore.fromSecond",
         "spec.bootstrap.existingBackups",
         "spec.bootstrap.ignoreVolumesOf",
         "spec.storage.retentionPolicy.whenDeleted",

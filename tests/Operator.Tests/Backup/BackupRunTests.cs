@@ -345,6 +345,40 @@ public sealed class BackupRunTests
         Assert.Equal((phase, New.Id), (run.Status.Phase, run.Status.Id));
     }
 
+    [Fact]
+    public void A_backup_succeeds_only_once_most_agents_report_its_hold()
+    {
+        var running = Running();
+        var agents = Agents(New).ToDictionary(pair => pair.Key, pair => pair.Value with { Holds = [] });
+        foreach (var (number, phase) in new[] { (2, StoreBackupStatus.Running), (3, StoreBackupStatus.Succeeded) })
+        {
+            var member = new MemberName("orders", number);
+            agents[member] = agents[member] with { Holds = [new(running.Hold!, New)] };
+            Assert.Equal(phase, BackupRun.Decide(Backup(running), Cluster(), agents, World.Now).Status.Phase);
+        }
+    }
+
+    [Fact]
+    public void A_backup_that_only_the_active_agent_reports_yet_does_not_satisfy_a_later_request()
+    {
+        var (agents, active) = (Agents(Old), new MemberName("orders", 2));
+        agents[active] = Agents(New)[active];
+        var waiting = BackupRun.Decide(Backup(null), Cluster(), agents, World.Now).Status;
+        var started = BackupRun.Decide(Backup(waiting), Cluster(), Agents(New), World.Now.AddMinutes(1)).Status;
+        Assert.Equal((StoreBackupStatus.Running, New.Id), (started.Phase, started.PreviousFullBackup));
+    }
+
+    [Fact]
+    public void A_copy_of_a_StoreBackup_cannot_release_the_hold_of_the_original()
+    {
+        var backup = Backup(null);
+        backup.Metadata.Uid = "original";
+        backup = backup with { Status = BackupRun.Decide(backup, Cluster(), Agents(Old), World.Now).Status };
+        Assert.Equal(["now.original"], HeldBackups.Of(backup).Names);
+        backup.Metadata.Uid = "copy";
+        Assert.Empty(HeldBackups.Of(backup).Names);
+    }
+
     static StoreBackup Backup(StoreBackupStatus? status) =>
         new()
         {

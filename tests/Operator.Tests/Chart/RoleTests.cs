@@ -98,6 +98,7 @@ public sealed partial class RoleTests
     static void Backups(Simulation simulation)
     {
         simulation.ApplyBackedUp("orders", Scenario.Spec(1));
+        simulation.Backup("kept", "orders");
         simulation.Schedule("often", "orders", "* * * * *", succeeded: 1);
         simulation.Run(TimeSpan.FromMinutes(4));
     }

@@ -439,6 +439,45 @@ tests:
                 Writes since the recovery point are not backed up and would be lost if all members failed. Check the
                 /status endpoint of the backup agents for the cause.
               runbook_url: operator/docs/runbooks.md#storebackupstale
+  - name: a second location alerts if it is stale, was never reached, or the operator reports it
+    interval: 1m
+    input_series:
+      - series: store_backup_second_recoverable_age_seconds{namespace="shop",cluster="stale",pod="a"}
+        values: 0+60x30
+      - series: store_backup_second_failures_total{namespace="shop",cluster="unreached",pod="a",reason="Denied"}
+        values: 1+1x30
+      - series: store_backup_second_failures_total{namespace="shop",cluster="healthy",pod="a",reason="Denied"}
+        values: 1x30
+      - series: store_backup_second_recoverable_age_seconds{namespace="shop",cluster="healthy",pod="a"}
+        values: 2x30
+      - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="SecondBackupReady",status="False"}
+        values: 1x30
+    alert_rule_test:
+      - { alertname: StoreSecondBackupStale, eval_time: 9m, exp_alerts: [] }
+      - alertname: StoreSecondBackupStale
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, cluster: stale }
+            exp_annotations:
+              summary: The second backup location of cluster shop/stale is behind.
+              description: >-
+                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+                /status endpoint of the backup agents for the cause.
+              runbook_url: operator/docs/runbooks.md#storesecondbackupstale
+          - exp_labels: { severity: warning, namespace: shop, cluster: unreached }
+            exp_annotations:
+              summary: The second backup location of cluster shop/unreached is behind.
+              description: >-
+                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+                /status endpoint of the backup agents for the cause.
+              runbook_url: operator/docs/runbooks.md#storesecondbackupstale
+          - exp_labels: { severity: warning, namespace: shop, cluster: orders }
+            exp_annotations:
+              summary: The second backup location of cluster shop/orders is behind.
+              description: >-
+                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+                /status endpoint of the backup agents for the cause.
+              runbook_url: operator/docs/runbooks.md#storesecondbackupstale
   - name: a cluster without a full backup alerts after one hour
     interval: 1m
     input_series:

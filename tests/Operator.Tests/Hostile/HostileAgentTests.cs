@@ -72,6 +72,7 @@ public sealed class HostileAgentTests
             new MemberName("orders", 1),
             "",
             verify: null,
+            keep: null,
             password: null,
             TestContext.Current.CancellationToken
         );
@@ -93,6 +94,7 @@ public sealed class HostileAgentTests
             new MemberName("orders", 1),
             "",
             verify: "new&after=old",
+            keep: null,
             password: null,
             TestContext.Current.CancellationToken
         );

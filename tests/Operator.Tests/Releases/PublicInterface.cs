@@ -24,6 +24,18 @@ static partial class PublicInterface
             StringComparer.Ordinal
         );
 
+    const string Requires = " requires [";
+
+    /// <summary>Returns whether a list of required fields has only become shorter, which is compatible.</summary>
+    public static bool IsRelaxed(string released, IEnumerable<string> current)
+    {
+        static string[] Fields(string fact) =>
+            fact.Split(Requires)[1].TrimEnd(']').Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return released.Split(Requires) is [var path, _]
+            && current.FirstOrDefault(fact => fact.StartsWith(path + Requires, StringComparison.Ordinal)) is { } now
+            && !Fields(now).Except(Fields(released), StringComparer.Ordinal).Any();
+    }
+
     static Assembly Protocols => typeof(FeatureLevels).Assembly;
 
     /// <summary>The operator compiles its own copy of the type, so its name is ambiguous here.</summary>
@@ -117,7 +129,7 @@ static partial class PublicInterface
             yield return $"{path} allows {allowed}";
         var required = (Child(schema, "required") as YamlSequenceNode ?? []).ToList();
         if (Child(schema, "properties") is not null)
-            yield return $"{path} requires [{string.Join(' ', required)}]";
+            yield return $"{path}{Requires}{string.Join(' ', required)}]";
         foreach (var (name, property) in Child(schema, "properties") as YamlMappingNode ?? [])
         foreach (var line in Schema($"{path}.{name}", property))
             yield return line;

@@ -19,7 +19,10 @@ public sealed class PublicInterfaceTests
         Assert.NotEmpty(releases);
         Assert.All(releases, release =>
         {
-            var broken = File.ReadLines(Path.Combine(release, FileName)).Except(current).ToList();
+            var broken = File.ReadLines(Path.Combine(release, FileName))
+                .Except(current)
+                .Where(fact => !PublicInterface.IsRelaxed(fact, current))
+                .ToList();
             Assert.True(broken is [], $"These facts are no longer true:\n{string.Join('\n', broken)}");
         });
     }

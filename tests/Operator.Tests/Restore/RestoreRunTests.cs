@@ -1006,6 +1006,62 @@ public sealed class RestoreRunTests
         Assert.Contains("spec.replication.rejoin", run.Status.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("2026-11-23T07:00:00Z", null, "shop/orders")]
+    [InlineData("2026-11-23T09:00:00Z", "cafe", null)]
+    public void A_time_before_the_last_restore_lets_the_store_select_the_backup_set(
+        string time,
+        string? set,
+        string? name
+    )
+    {
+        var spec = new StoreRestoreSpec
+        {
+            ClusterRef = new() { Name = "orders" },
+            Time = time,
+        };
+        var status = RestoreRun.Decide(Restore(spec), RestoredContext(), World.Now).Status;
+        Assert.Equal(
+            (StoreRestoreStatus.AwaitingConfirmation, set, name, time),
+            (status.Phase, status.Source!.BackupSetId, status.Source.ClusterName, status.Source.Time)
+        );
+    }
+
+    [Fact]
+    public void A_serving_cluster_is_not_stopped_for_an_earlier_backup_set_without_the_source_check()
+    {
+        var spec = new StoreRestoreSpec
+        {
+            ClusterRef = new() { Name = "orders" },
+            Time = "2026-11-23T07:00:00Z",
+            SkipSourceCheck = true,
+        };
+        var status = RestoreRun.Decide(Restore(spec), RestoredContext(), World.Now).Status;
+        Assert.Equal(StoreRestoreStatus.Pending, status.Phase);
+    }
+
+    /// <summary>Returns the context of a serving cluster that was restored two hours ago.</summary>
+    static RestoreContext RestoredContext()
+    {
+        var (context, cluster) = (CreateContext(), BackedUp());
+        var status = cluster.Status! with
+        {
+            BootstrappedAt = World.Now.AddHours(-2),
+            InPlaceRestore = new()
+            {
+                Name = "first",
+                Uid = "uid",
+                FormerClusterId = "beef",
+            },
+            Conditions = [new() { Type = ConditionTypes.Available, Status = "True" }],
+        };
+        return context with
+        {
+            Cluster = cluster with { Status = status },
+            Agents = context.Agents.ToDictionary(pair => pair.Key, pair => pair.Value with { Holds = [] }),
+        };
+    }
+
     /// <summary>Returns a cluster whose backup agents have only the public encryption key.</summary>
     static StoreCluster ClusterWithPublicKey()
     {

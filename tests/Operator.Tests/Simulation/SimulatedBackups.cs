@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Web;
 
 namespace Operator.Tests;
 
@@ -16,6 +17,7 @@ sealed class SimulatedBackups(TimeProvider time)
     sealed record FullBackup(string Id, long Revision, DateTimeOffset Time, DateTimeOffset First);
 
     readonly Dictionary<(string Location, StoreGroup Group), FullBackup> fullBackups = [];
+    readonly Dictionary<(string Location, StoreGroup Group, string Name), FullBackup> holds = [];
 
     /// <summary>The buckets that exist and are accessible to agents.</summary>
     public HashSet<string> Buckets { get; } = new(StringComparer.Ordinal);
@@ -68,22 +70,21 @@ sealed class SimulatedBackups(TimeProvider time)
             throw new HttpRequestException($"the agent at {process.Ip} cannot reach its member");
         if (!isPlaintext && !flags.ContainsKey("listen-control-urls"))
             throw new HttpRequestException($"connection refused: the agent at {process.Ip} has no TLS listener");
-        if (path == "/full" && isPlaintext && flags.ContainsKey("cert"))
+        if (path != "/status" && isPlaintext && flags.ContainsKey("cert"))
             return new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = new StringContent("TLS is required") };
-        if (path == "/full" && !IsAuthenticated(process, flags, request))
+        if (path != "/status" && !IsAuthenticated(process, flags, request))
             return new HttpResponseMessage(HttpStatusCode.Unauthorized) { Content = new StringContent("") };
+        var query = HttpUtility.ParseQueryString(request.RequestUri.Query);
+        if (path == "/release" && SupportsHolds && !RejectsReleases)
+            return writes.Write("POST /release", () => Release(flags["location"], query["keep"]));
         if (path == "/full")
             return writes.Write("POST /full", () =>
-                RequestFullBackup(process, flags["location"], request.RequestUri.Query["?after=".Length..])
+                RequestFullBackup(process, flags["location"], query["after"], query["keep"])
             );
         return path == "/status"
             ? new HttpResponseMessage(HttpStatusCode.OK)
             {
-                Content = new StringContent(
-                    Status(process, flags["location"]).ToJsonString(),
-                    Encoding.UTF8,
-                    "application/json"
-                ),
+                Content = new StringContent(Status(process, flags).ToJsonString(), Encoding.UTF8, "application/json"),
             }
             : new HttpResponseMessage(HttpStatusCode.NotFound);
     }
@@ -103,14 +104,30 @@ sealed class SimulatedBackups(TimeProvider time)
         return true;
     }
 
-    static bool IsSignedWith(string secret, HttpRequestMessage request) =>
-        request.Headers.Authorization?.Parameter
-        == Convert.ToHexStringLower(
-            HMACSHA256.HashData(
-                Encoding.UTF8.GetBytes(secret),
-                Encoding.UTF8.GetBytes($"full after {request.RequestUri!.Query["?after=".Length..]}")
-            )
-        );
+    static bool IsSignedWith(string secret, HttpRequestMessage request)
+    {
+        string Sign(string text) =>
+            Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes(text)));
+        var query = HttpUtility.ParseQueryString(request.RequestUri!.Query);
+        if (request.RequestUri.AbsolutePath == "/release")
+            return request.Headers.Authorization?.Parameter == Sign($"release {query["keep"]}");
+        return request.Headers.Authorization?.Parameter == Sign($"full after {query["after"]}")
+            && (
+                query["keep"] is not { } hold
+                || request.Headers.GetValues("X-Keep-Signature").Single() == Sign($"keep {hold}")
+            );
+    }
+
+    /// <summary>Whether the agents support holds, unlike those of version 0.1.0.</summary>
+    public bool SupportsHolds { get; set; } = true;
+
+    public bool RejectsReleases { get; set; }
+
+    /// <summary>The names of the holds in all backup sets.</summary>
+    public IEnumerable<string> Holds => holds.Keys.Select(hold => hold.Name);
+
+    /// <summary>Replaces all backups that have no hold with a new full backup.</summary>
+    public void Expire() => fullBackups.Clear();
 
     /// <summary>
     /// The store process whose backup agent is compromised, or <c>null</c> if no agent is compromised. That agent
@@ -127,10 +144,24 @@ sealed class SimulatedBackups(TimeProvider time)
     /// <summary>
     /// Takes a full backup immediately, unless a backup newer than <paramref name="after"/> already exists.
     /// </summary>
-    HttpResponseMessage RequestFullBackup(StoreProcess process, string location, string after)
+    HttpResponseMessage RequestFullBackup(StoreProcess process, string location, string? after, string? keep)
     {
         if (!Stuck && fullBackups.TryGetValue((location, process.Group), out var full) && full.Id == after)
             fullBackups[(location, process.Group)] = TakeFullBackup(process) with { First = full.First };
+        if (
+            !Stuck
+            && SupportsHolds
+            && keep is not null
+            && fullBackups.TryGetValue((location, process.Group), out var kept)
+        )
+            holds.TryAdd((location, process.Group, keep), kept);
+        return new HttpResponseMessage(HttpStatusCode.Accepted) { Content = new StringContent("") };
+    }
+
+    HttpResponseMessage Release(string location, string? name)
+    {
+        foreach (var hold in holds.Keys.Where(hold => hold.Location == location && hold.Name == name).ToList())
+            holds.Remove(hold);
         return new HttpResponseMessage(HttpStatusCode.Accepted) { Content = new StringContent("") };
     }
 
@@ -142,13 +173,27 @@ sealed class SimulatedBackups(TimeProvider time)
             time.GetUtcNow()
         );
 
+    JsonObject Status(StoreProcess process, IReadOnlyDictionary<string, string> flags)
+    {
+        var status = Status(process, flags["location"]);
+        if (flags.TryGetValue("second-location", out var second))
+            status["second"] = Status(process, second);
+        return status;
+    }
+
     JsonObject Status(StoreProcess process, string location)
     {
         var status = new JsonObject
         {
             ["location"] = location,
-            ["active"] = process.Group.Leader?.Id != process.MemberId,
+            ["active"] = process.Group.Leader?.Id != process.MemberId || process.Group.Members.Count == 1,
         };
+        if (SupportsHolds)
+            status["holds"] = new JsonArray([
+                .. from hold in holds
+                where hold.Key.Location == location && hold.Key.Group == process.Group
+                select new JsonObject { ["name"] = hold.Key.Name, ["backup"] = Summary(hold.Value) },
+            ]);
         if (!location.StartsWith("s3://", StringComparison.Ordinal) || !Buckets.Contains(new Uri(location).Host))
         {
             status["lastFailure"] = new JsonObject
@@ -168,16 +213,21 @@ sealed class SimulatedBackups(TimeProvider time)
         status["recoverableTo"] = Text(time.GetUtcNow());
         status["recoverableRevision"] = process.Group.Revision;
         status["fullBackups"] = 1;
-        status["lastFull"] = new JsonObject
+        status["lastFull"] = Summary(
+            process == Compromised ? full with { Id = $"claimed-{time.GetUtcNow().Ticks}" } : full
+        );
+        return status;
+    }
+
+    static JsonObject Summary(FullBackup full) =>
+        new()
         {
-            ["id"] = process == Compromised ? $"claimed-{time.GetUtcNow().Ticks}" : full.Id,
+            ["id"] = full.Id,
             ["revision"] = full.Revision,
             ["time"] = Text(full.Time),
             ["bytes"] = 1000,
             ["storedBytes"] = 300,
         };
-        return status;
-    }
 
     static string Text(DateTimeOffset time) => time.ToString("O");
 }

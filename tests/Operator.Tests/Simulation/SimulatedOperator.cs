@@ -124,7 +124,8 @@ sealed class SimulatedOperator : IDisposable
         var statuses = new StatusClient(api, caches, guard);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
         var fullBackups = new FullBackupRequester(api, members, agents, authentication, guard, time);
-        backups = new StoreBackupController(statuses, caches, agents, fullBackups, time);
+        var holds = new HoldKeeper(api, caches, agents, fullBackups, guard, events, time);
+        backups = new StoreBackupController(statuses, caches, agents, fullBackups, holds, time);
         schedules = new StoreBackupScheduleController(api, caches, guard, events, time);
         var tenantObserver = new StoreTenantObserver(api, caches, hosts, "cluster.local", time);
         tenants = new StoreTenantController(
@@ -140,6 +141,7 @@ sealed class SimulatedOperator : IDisposable
             caches,
             agents,
             fullBackups,
+            holds,
             new TenantRewinder(tenantObserver, hosts, caches, guard, time),
             key => Schedule(due, key, time.GetUtcNow()),
             events,

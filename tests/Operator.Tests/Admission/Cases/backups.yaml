@@ -15,9 +15,9 @@
 - spec: {backup: {target: {s3: {bucket: backups, serverSideEncryption: {algorithm: AES256, kmsKeyID: a}}}, unencrypted: true}}
   rejected: 'kmsKeyID requires algorithm'
 - spec: {backup: {target: {}, unencrypted: true}}
-  rejected: "one of 's3', 'azure' and 'volume'"
+  rejected: "one of 's3', 'azure', 'gcs' and 'volume'"
 - spec: {backup: {target: {s3: {bucket: backups}, volume: {claimName: backups}}, unencrypted: true}}
-  rejected: "one of 's3', 'azure' and 'volume'"
+  rejected: "one of 's3', 'azure', 'gcs' and 'volume'"
 
 # Encryption and intervals.
 - spec: {backup: {target: {s3: {bucket: backups}}}}
@@ -125,7 +125,7 @@
   rejected: 'restore from a member'
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, from: {}}
-  rejected: "one of 's3', 'azure' and 'volume'"
+  rejected: "one of 's3', 'azure', 'gcs' and 'volume'"
 - kind: StoreRestore
   spec: {tenantRef: {name: shop}, time: '2026-11-27T20:34:00Z', confirm: shop@incarnation=7.120}
 - kind: StoreRestore
@@ -152,27 +152,71 @@
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
   spec: {tenantRef: {name: blog}, revision: 9}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {tenantRef: {name: shop}, revision: 9}
   spec: {clusterRef: {name: shop}, revision: 9}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, confirm: orders@incarnation=1}
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z'}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, safetyBackup: None}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, from: {volume: {claimName: backups}}}
-  rejected: "except 'confirm' are immutable"
+  rejected: "except 'confirm' and 'keepSafetyBackup' are immutable"
+
+# Workload identity. Its token must not be sent to an arbitrary server.
+- spec: {backup: {target: {gcs: {bucket: backups}}, second: {azure: {container: backups, account: shop}}, unencrypted: true}}
+- spec: {backup: {target: {gcs: {bucket: backups, endpoint: 'https://storage-shop.p.googleapis.com'}}, unencrypted: true}}
+- spec: {backup: {target: {gcs: {bucket: backups, endpoint: 'http://gcs.example', credentialsSecretRef: {name: gcs}}}, unencrypted: true}}
+- spec: {backup: {target: {gcs: {bucket: backups, endpoint: 'https://googleapis.com.example'}}, unencrypted: true}}
+  rejected: 'only to Google'
+- spec: {backup: {target: {azure: {container: backups}}, unencrypted: true}}
+  rejected: "'account' for workload identity"
+- spec: {backup: {target: {azure: {container: backups, account: shop, endpoint: 'https://blob.example'}}, unencrypted: true}}
+  rejected: 'only to Azure'
+
+# Second locations and earlier versions of a bucket.
+- spec: {bootstrap: {restore: {from: {gcs: {bucket: backups}}, clusterName: shop/orders, locationAsOf: '2026-11-27T20:34:00Z'}}}
+- spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, locationAsOf: '2026-11-27T20:34:00Z'}}}
+  rejected: 'with versioning'
+- spec: {bootstrap: {restore: {from: {gcs: {bucket: backups}}, fromSecond: true}}}
+  rejected: 'fromSecond requires backupRef'
+- old: {bootstrap: {restore: {from: {gcs: {bucket: backups}}}}}
+  spec: {bootstrap: {restore: {from: {gcs: {bucket: others}}}}}
+  rejected: 'bootstrap.restore is immutable'
+- kind: StoreRestore
+  spec: {clusterRef: {name: orders}, fromSecond: true, from: {gcs: {bucket: backups}}}
+  rejected: 'fromSecond cannot be combined'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, locationAsOf: '2026-11-27T20:34:00Z'}
+  rejected: 'are immutable'
+
+# A release cannot be undone.
+- kind: StoreBackup
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, keep: false}
+- kind: StoreBackup
+  old: {clusterRef: {name: orders}, keep: false}
+  spec: {clusterRef: {name: orders}}
+  rejected: 'cannot be kept again'
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}}
+  spec: {clusterRef: {name: orders}, keepSafetyBackup: false}
+- kind: StoreRestore
+  old: {clusterRef: {name: orders}, keepSafetyBackup: false}
+  spec: {clusterRef: {name: orders}, keepSafetyBackup: true}
+  rejected: 'cannot be kept again'
