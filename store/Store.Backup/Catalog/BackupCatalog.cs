@@ -106,6 +106,10 @@ public sealed class BackupCatalog
         !await target.PutNewAsync(LogName.ProbeOf(directory), "\n"u8.ToArray(), cancellationToken)
         || !await target.PutNewAsync(LogName.ProbeOf(directory), "\n"u8.ToArray(), cancellationToken);
 
+    /// <summary>Returns whether a backup's manifest exists, which costs less than a listing.</summary>
+    internal async Task<bool> ExistsAsync(Manifest backup, CancellationToken cancellationToken) =>
+        await target.GetAsync(BackupName.ForManifest(backup), from: 0, bytes: 1, cancellationToken) is not null;
+
     /// <summary>Marks a published backup as unusable, also for other processes.</summary>
     internal Task ReportDamageAsync(Manifest backup, int part, CancellationToken cancellationToken) =>
         cache.Find(BackupName.ForManifest(backup)) is null

@@ -96,6 +96,22 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         Histories(backups).Select(history => history.Covering(since, until)).FirstOrDefault(plan => plan is not null);
 
     /// <summary>
+    /// Returns a plan for the same state that uses only some backups, or <c>null</c> if there is none.
+    /// </summary>
+    public RecoveryPlan? Within(IEnumerable<Manifest> backups) =>
+        new BackupChains([.. backups.Where(backup => backup.History == Chain[0].History)]).AtRevision(Until, State.Time)
+            is { } other
+        && other.State.Position == State.Position
+            ? this with
+            {
+                Chain = other.Chain,
+                State = other.State,
+                Point = Point,
+                BackupSet = BackupSet,
+            }
+            : null;
+
+    /// <summary>
     /// Returns the plan for the latest state up to this plan's that does not depend on a damaged backup.
     /// </summary>
     /// <param name="backups">All backups of the cluster, including the damaged backups.</param>

@@ -97,9 +97,12 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
     {
         var key = ReadKey();
         using var opened = location.Open();
-        var (plan, _) = await PlanAsync(opened, key);
-        await ReaderOf(plan, opened, key).CheckAsync(plan, CancellationToken.None);
-        return $"revision {plan.Until} of backup set {plan.BackupSet} can be restored";
+        var (plan, content) = await PlanAsync(opened, key);
+        return await AvoidingDamageAsync(plan, content, opened, key, async (chosen, reader) =>
+        {
+            await reader.CheckAsync(chosen, CancellationToken.None);
+            return $"revision {chosen.Until} of backup set {chosen.BackupSet} can be restored";
+        });
     }
 
     /// <summary>Returns whether --existing-backups lets the member start empty.</summary>
@@ -132,41 +135,38 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         using var scratch = new RestoreScratch(parsed, dataDirectory);
         // Reading a directory again is no slower than reading a copy.
         var cache = new PartCache(scratch.PartsPath, keepsAll: location is LocationOptions.Server);
-        var scratchBytes = UnpackedBackups.ScratchBytesOf(plan) + cache.MissingBytes(plan.Chain);
-        RestoreSpace.Require(
-            dataDirectory,
-            scratch.DirectoryPath,
-            plan.Chain.Sum(backup => backup.PlainBytes),
-            scratchBytes
-        );
-        var reader = ReaderOf(plan, opened, key) with { Cache = cache };
         var canResume = false;
         try
         {
-            using var unpacked = await UnpackedBackups.OpenAsync(
-                plan,
-                reader,
-                new(scratch.DirectoryPath),
-                CancellationToken.None
-            );
-            var backend = unpacked.Backend;
-            var options = optionsFor(content) with { FormerLeases = backend.FormerLeases };
-            // The restore blocks while it waits for downloads, which need the thread pool.
-            var restored = await Task.Factory.StartNew(
-                () => createDirectory(backend.Read, options),
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
-            return (restored, plan);
-        }
-        catch (BackupException e) when (e.BackupId is { } damaged)
-        {
-            throw new BackupException(
-                e.Failure,
-                e.Message + await FindFallbackAsync(plan, damaged, content, reader),
-                e
-            );
+            return await AvoidingDamageAsync(plan, content, opened, key, async (chosen, reader) =>
+            {
+                var scratchBytes = UnpackedBackups.ScratchBytesOf(chosen) + cache.MissingBytes(chosen.Chain);
+                RestoreSpace.Require(
+                    dataDirectory,
+                    scratch.DirectoryPath,
+                    chosen.Chain.Sum(backup => backup.PlainBytes),
+                    scratchBytes
+                );
+                using var unpacked = await UnpackedBackups.OpenAsync(
+                    chosen,
+                    reader with
+                    {
+                        Cache = cache,
+                    },
+                    new(scratch.DirectoryPath),
+                    CancellationToken.None
+                );
+                var backend = unpacked.Backend;
+                var options = optionsFor(content) with { FormerLeases = backend.FormerLeases };
+                // The restore blocks while it waits for downloads, which need the thread pool.
+                var restored = await Task.Factory.StartNew(
+                    () => createDirectory(backend.Read, options),
+                    CancellationToken.None,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                );
+                return (restored, chosen);
+            });
         }
         catch (BackupException e)
             when (e.Failure is BackupFailure.Unreachable or BackupFailure.Denied && Directory.Exists(scratch.PartsPath))
@@ -226,20 +226,50 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             );
     }
 
-    /// <summary>Returns the end of a damaged backup's error, which suggests an earlier recovery point.</summary>
-    static async Task<string> FindFallbackAsync(
+    /// <summary>
+    /// Reads a plan's backups. If one is damaged, other backups may lead to the same state, such as an earlier full
+    /// backup. Otherwise, the error suggests an earlier recovery point.
+    /// </summary>
+    async Task<T> AvoidingDamageAsync<T>(
         RecoveryPlan plan,
-        string damaged,
         CatalogContent content,
-        BackupReader reader
+        IBackupTarget opened,
+        BackupKey? key,
+        Func<RecoveryPlan, BackupReader, Task<T>> read
     )
     {
         var cluster = BackupSet
             .FindAll(content)
             .First(set => set.Id == plan.BackupSet && set.Backups.Contains(plan.Chain[0]))
             .Backups;
-        var fallback = await FallbackPlan.FindAsync(plan, damaged, cluster, reader, CancellationToken.None);
-        return DescribeFallback(fallback, cluster.Count == content.Backups.Count ? null : plan.BackupSet);
+        for (var intact = cluster; ; )
+        {
+            try
+            {
+                return await read(plan, ReaderOf(plan, opened, key));
+            }
+            catch (BackupException e) when (e.BackupId is { } damaged)
+            {
+                intact = [.. intact.Where(backup => backup.Id != damaged)];
+                if (plan.Within(intact) is { } other)
+                {
+                    await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                        $"warning: {e.Message}; using other backups"
+                    );
+                    plan = other;
+                    continue;
+                }
+                var fallback = await FallbackPlan.FindAsync(
+                    plan,
+                    damaged,
+                    cluster,
+                    new(opened, key),
+                    CancellationToken.None
+                );
+                var name = cluster.Count == content.Backups.Count ? null : plan.BackupSet;
+                throw new BackupException(e.Failure, e.Message + DescribeFallback(fallback, name), e);
+            }
+        }
     }
 
     /// <summary>Describes the fallback recovery point, including options that the user can copy verbatim.</summary>

@@ -122,6 +122,8 @@ static class ExportCommand
         // Every tool that restores a snapshot replaces its members, so the default member will do.
         var (clusterId, self, members) = InitialMembership.FromOptions(CommandLine.Read([]));
         var first = InitialMembership.Entries(members);
+        // An attempt with a damaged backup may have preceded this one.
+        Remove(path);
         return StagedDataDirectory.Create(read, path, walDirectory: null, new(clusterId, self), first, options);
     }
 

@@ -50,6 +50,9 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
         var needsListing = Uptime >= nextDeletion && await FindExpiredAsync(directory, known, stopping) is not [];
         if (needsListing)
             await DeleteAsync(() => ExpireAsync(directory, stopping));
+        // Uploads would go on succeeding in a location that has been emptied or replaced.
+        else if (usesSlots && NextBackup.NewestFull(known.Backups) is { } full)
+            needsListing = !await services.Catalog.ExistsAsync(full, stopping);
         var content =
             needsListing || !usesSlots
                 ? await services.Catalog.ReadAsync(directory, member.IsStreamed, newHistory: null, stopping)

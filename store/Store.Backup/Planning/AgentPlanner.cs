@@ -66,10 +66,8 @@ sealed class AgentPlanner
 
     AgentStep Next()
     {
-        if (
-            !memory.HasWritten(end)
-            && !(end is { IsFull: true } && end.MemberId == BackupName.FormatId(seen.Member.MemberId))
-        )
+        var isOwnFull = end is { IsFull: true } && end.MemberId == BackupName.FormatId(seen.Member.MemberId);
+        if (seen.Rank == 0 || !(memory.HasWritten(end) || isOwnFull))
             memory = memory with { HasTakenOver = false };
         var next = Decide(isFullAllowed: true);
         NoteWhatIsDue(next);

@@ -32,6 +32,8 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
 
     History History => cluster.History;
 
+    List<StoredBackup> Backups => StoredBackup.FindAll(cluster.BackupLocation);
+
     public async Task RunAsync()
     {
         cluster.RestartAgents(Frequent);
@@ -68,28 +70,26 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
     /// <summary>Stops the agents, flips a bit in the latest backup, and returns its revision.</summary>
     async Task<long> DamageAsync()
     {
-        var (revision, manifest) = await TakeIncrementalAsync();
+        var (revision, _) = await TakeIncrementalAsync();
         cluster.StopAgents();
         // The backup may have been merged meanwhile.
-        manifest = File.Exists(manifest) ? manifest : Manifests("*-incremental-*").Max(StringComparer.Ordinal)!;
-        var id = string.Join('-', Path.GetFileNameWithoutExtension(manifest).Split('-')[^2..]);
-        var part = Path.Combine(Path.GetDirectoryName(manifest)!, "../parts", id, "00000");
-        var content = await File.ReadAllBytesAsync(part);
-        content[random.Next(content.Length)] ^= (byte)(1 << random.Next(8));
-        await File.WriteAllBytesAsync(part, content);
-        History.Note($"Damaged backup {id} of revision {revision}");
+        var damaged = Backups
+            .Where(backup => !backup.IsFull && backup.From < revision && revision <= backup.To)
+            .MaxBy(backup => backup.Level)!;
+        damaged.Damage(random);
+        History.Note($"Damaged backup {damaged.Id} of revision {revision}");
         await load.Administrator.StepAsync(root);
         return revision;
     }
 
-    /// <summary>Runs the agents with a flag until they have taken a full backup, and returns its manifest.</summary>
-    async Task<string> NextFullBackupAsync(string flag)
+    /// <summary>Runs the agents with a flag until they have taken a full backup, and returns it.</summary>
+    async Task<StoredBackup> NextFullBackupAsync(string flag)
     {
-        var before = Manifests("*-full-*");
+        var before = Backups;
         cluster.RestartAgents([.. Frequent, flag]);
         var taken = await Wait.ForAsync(
-            () => Task.FromResult(Manifests("*-full-*").Except(before).FirstOrDefault()),
-            manifest => manifest is not null,
+            () => Task.FromResult(Backups.Except(before).FirstOrDefault(backup => backup.IsFull)),
+            backup => backup is not null,
             BackupRestores.BackupTimeout,
             $"a full backup is taken with {flag}"
         );
@@ -106,18 +106,18 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
     }
 
     /// <summary>Changes the state until a revision is in exactly one backup, which is an incremental one.</summary>
-    async Task<(long Revision, string Manifest)> TakeIncrementalAsync()
+    async Task<(long Revision, StoredBackup Backup)> TakeIncrementalAsync()
     {
-        var (revision, manifests) = await Wait.ForAsync(
+        var (revision, backups) = await Wait.ForAsync(
             async () =>
             {
                 var revision = await ChangeAsync();
-                return (Revision: revision, Manifests: Manifests($"{revision:D19}-*"));
+                return (Revision: revision, Backups: Backups.FindAll(backup => backup.To == revision));
             },
-            taken => taken.Manifests is [var only] && only.Contains("-incremental-", StringComparison.Ordinal),
+            taken => taken.Backups is [{ IsFull: false, Level: 0 }],
             description: "an incremental backup is taken"
         );
-        return (revision, manifests[0]);
+        return (revision, backups[0]);
     }
 
     /// <summary>Changes the whole state, and returns the revision once a backup ends there.</summary>
@@ -131,14 +131,12 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
     }
 
     /// <summary>Adds enough backups to merge one with its successors.</summary>
-    Task ExtendAsync(string manifest) =>
+    Task ExtendAsync(StoredBackup original) =>
         Wait.UntilAsync(
             async () =>
             {
                 await root.RetryAsync(Client.NewPut(Keys.Register(0)));
-                return !File.Exists(manifest)
-                    || Manifests("*-incremental-*").Count(other => string.CompareOrdinal(other, manifest) > 0)
-                        > MergeLength;
+                return IsMerged(original) || Backups.Count(other => other.From >= original.To) > MergeLength;
             },
             BackupRestores.BackupTimeout,
             "enough incremental backups exist for a merge"
@@ -177,12 +175,12 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         return put.Revision;
     }
 
-    /// <summary>An agent applies retention and one merge when it starts, and otherwise every 30 seconds.</summary>
-    async Task CleanUpAsync(string toMerge, string toExpire)
+    /// <summary>An agent applies retention and merges when it starts, and otherwise every 30 seconds.</summary>
+    async Task CleanUpAsync(StoredBackup toMerge, StoredBackup toExpire)
     {
         cluster.RestartAgents([.. Frequent, .. OnlyLatestChain]);
         await Wait.UntilAsync(
-            () => !File.Exists(toExpire) && !File.Exists(toMerge),
+            () => !File.Exists(toExpire.Manifest) && IsMerged(toMerge),
             BackupRestores.BackupTimeout,
             "the backups have been merged, and an older one has expired"
         );
@@ -207,9 +205,6 @@ sealed class BackupFaults(ChaosCluster cluster, Load load, Random random)
         return [.. JsonNode.Parse(listed.Succeeded().Output)!.AsArray().OfType<JsonNode>()];
     }
 
-    string[] Manifests(string pattern) =>
-        Directory.GetFiles(
-            Path.Combine(Directory.GetDirectories(cluster.BackupLocation).Single(), "backups"),
-            $"{pattern}.json"
-        );
+    bool IsMerged(StoredBackup original) =>
+        Backups.Exists(backup => backup.Level > 0 && backup.From <= original.From && original.To <= backup.To);
 }

@@ -138,10 +138,10 @@ public sealed class KubeadmShadowTests(ITestOutputHelper output)
         Assert.Contains("returns to its previous settings", mistyped.Error, StringComparison.Ordinal);
         await host.UntilAsync(status);
 
-        await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); mv $parts ../parts; touch $parts");
+        await host.RunAsync("cd /mnt/etcd-backups; log=$(find . -name log); mv $log ../log; touch $log");
         await host.UntilAsync($"! {status.Trim()} >status && grep 'the backup failed' status");
         Assert.Contains("the backup failed", (await host.TryAsync(Start)).Error, StringComparison.Ordinal);
-        await host.RunAsync("cd /mnt/etcd-backups; parts=$(find . -name parts); rm $parts; mv ../parts $parts");
+        await host.RunAsync("cd /mnt/etcd-backups; log=$(find . -name log); rm $log; mv ../log $log");
         await host.UntilAsync(status);
 
         await host.RunAsync("rm -r /mnt/etcd-backups; mkdir /mnt/etcd-backups");

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
+using Store.Backup.Catalog;
 using Store.Backup.Format;
+using Store.Backup.Targets;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
 
@@ -69,6 +71,15 @@ public sealed partial class DamagedRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_avoids_a_damaged_full_backup_if_other_backups_lead_to_the_same_state()
+    {
+        var token = TestContext.Current.CancellationToken;
+        Directory.CreateDirectory(Location);
+        CorruptFirstPart((await TwoFullBackupsAsync("old", "new", token, withIncremental: true)).Newer);
+        Assert.Equal("new", await RestoreAsSuggestedAsync("restore it with --at 0s", token));
+    }
+
+    [Fact]
     public async Task After_a_failed_verification_a_full_backup_follows_and_the_hole_is_reported()
     {
         var token = TestContext.Current.CancellationToken;
@@ -119,7 +130,8 @@ public sealed partial class DamagedRestoreTests : IDisposable
     async Task<(BackupInfo Older, BackupInfo Newer)> TwoFullBackupsAsync(
         string first,
         string second,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool withIncremental = false
     )
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
@@ -127,12 +139,15 @@ public sealed partial class DamagedRestoreTests : IDisposable
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
-            Path.Combine(directory.FullName, "scratch")
+            Path.Combine(directory.FullName, "scratch"),
+            withIncremental ? [] : ["--incremental-interval=1h"]
         );
         var older = FullOf(
             await agent.WaitAsync("a full backup exists", status => FullOf(status) is not null, cancellationToken)
         )!;
-        await PutAsync(cluster[0], second, cancellationToken);
+        var revision = await PutAsync(cluster[0], second, cancellationToken);
+        if (withIncremental)
+            await agent.WaitForRevisionAsync(revision, cancellationToken);
         Assert.Equal(202, await agent.PostAsync($"/full?after={older.Id}", null, cancellationToken));
         return (
             older,
@@ -211,10 +226,15 @@ public sealed partial class DamagedRestoreTests : IDisposable
     /// </summary>
     string CorruptFirstPart(BackupInfo backup)
     {
-        var name = BackupName.ForPart(backup.DirectoryPath, backup.Id, 0);
+        using var target = new DirectoryTarget(Location);
+        var listed = new BackupCatalog(target, key: null)
+            .ReadAsync(backup.DirectoryPath, default)
+            .GetAwaiter()
+            .GetResult();
+        var (name, offset) = BackupName.Locate(listed.Backups.Single(each => each.Id == backup.Id), part: 0);
         var path = Path.Combine(Location, name);
         var content = File.ReadAllBytes(path);
-        content[content.Length / 2] ^= 1;
+        content[(offset + content.Length) / 2] ^= 1;
         File.WriteAllBytes(path, content);
         return name;
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Store.Backup.Scratch;
 using Store.Protocol.Etcdserverpb;
@@ -5,79 +6,74 @@ using Xunit;
 
 namespace Store.Backup.Tests;
 
-/// <summary>Verifies that a <c>scratchSize</c> that is too small causes only backups to fail.</summary>
+/// <summary>Verifies that too little scratch space causes only the restore verification to fail.</summary>
 [Tier2]
 public sealed class ScratchLimitTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("scratch-test-");
 
-    [Fact]
-    public async Task An_agent_with_too_little_scratch_space_reports_the_failure_and_writes_nothing()
+    /// <summary>The disk has room for the data, but not for everything that the storage engine writes.</summary>
+    [Theory]
+    [InlineData("1g", "--scratch-limit=10000000", "spec.backup.scratchSize")]
+    [InlineData("20m", "--scratch-limit=1000000000", "is free")]
+    [InlineData("34m", "--scratch-limit=1000000000", "--scratch-dir")]
+    public async Task A_verification_without_room_fails_clearly_and_backups_continue(
+        string disk,
+        string limit,
+        string advice
+    )
     {
-        var cancellationToken = TestContext.Current.CancellationToken;
+        var token = TestContext.Current.CancellationToken;
         var (scratch, location) = (directory.CreateSubdirectory("scratch"), directory.CreateSubdirectory("backups"));
-        var unrelatedFile = Path.Combine(scratch.FullName, "others.copy");
-        await File.WriteAllTextAsync(unrelatedFile, "unrelated data", cancellationToken);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
-        var value = ByteString.CopyFrom(new byte[1 << 20]);
-        for (var i = 0; i < 20; i++)
-            await new KV.KVClient(cluster[0].Channel).PutAsync(
-                new() { Key = ByteString.CopyFromUtf8($"key-{i}"), Value = value },
-                cancellationToken: cancellationToken
+        await using var member = await MemberProcess.StartSingleAsync();
+        for (var i = 0; i < 30; i++)
+            await new KV.KVClient(member.Channel).PutAsync(
+                new()
+                {
+                    Key = ByteString.CopyFromUtf8($"key-{i}"),
+                    Value = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(1 << 20)),
+                },
+                cancellationToken: token
             );
-        await using (
-            var small = new AgentUnderTest(
-                cluster[0].ClientUrl,
+        Shell.Run("mount", "-t", "tmpfs", "-o", $"size={disk}", "none", scratch.FullName).Succeeded();
+        try
+        {
+            var unrelatedFile = Path.Combine(scratch.FullName, "others.copy");
+            await File.WriteAllTextAsync(unrelatedFile, "unrelated data", token);
+            await using var agent = new AgentUnderTest(
+                member.ClientUrl,
                 location.FullName,
                 scratch.FullName,
-                "--scratch-limit=10000000"
-            )
-        )
-        {
-            var status = await small.WaitAsync(
-                "the backup fails for lack of scratch space",
+                limit,
+                "--verification-interval=1h"
+            );
+            var status = await agent.WaitAsync(
+                "the verification has ended",
                 status =>
-                    status.TryGetProperty("lastFailure", out var failure)
-                    && failure.GetProperty("failure").GetString() == "Full",
-                cancellationToken
+                    status.TryGetProperty("lastFailure", out _) || status.TryGetProperty("lastVerification", out _),
+                token
             );
-            Assert.Contains(
-                "spec.backup.scratchSize",
-                status.GetProperty("lastFailure").GetProperty("message").GetString(),
-                StringComparison.Ordinal
-            );
+            var failure = status.GetProperty("lastFailure");
+            Assert.Equal("Full", failure.GetProperty("failure").GetString());
+            Assert.Contains(advice, failure.GetProperty("message").GetString(), StringComparison.Ordinal);
             Assert.Equal([unrelatedFile], Directory.EnumerateFiles(scratch.FullName, "*", SearchOption.AllDirectories));
-            Assert.True(small.IsRunning);
-        }
 
-        await using (
-            var oneCopy = new AgentUnderTest(
-                cluster[0].ClientUrl,
-                location.FullName,
-                scratch.FullName,
-                "--scratch-limit=25000000"
-            )
-        )
-        {
-            await oneCopy.WaitAsync(
-                "a full backup succeeds with space for one copy of the data",
-                status => status.TryGetProperty("lastFull", out _),
-                cancellationToken
+            Assert.Equal(
+                202,
+                await agent.PostAsync($"/full?after={status.GetProperty("lastFull").GetProperty("id")}", null, token)
             );
+            await agent.WaitAsync(
+                "another full backup exists",
+                status => status.GetProperty("fullBackups").GetInt32() == 2,
+                token
+            );
+            await agent.SignalAsync("TERM");
+            await Wait.UntilAsync(() => !agent.IsRunning, TimeSpan.FromSeconds(30), "the agent has stopped");
         }
-
-        await using var enough = new AgentUnderTest(
-            cluster[0].ClientUrl,
-            location.FullName,
-            scratch.FullName,
-            "--scratch-limit=100000000",
-            "--verification-interval=1s"
-        );
-        await enough.WaitAsync(
-            "restore verification has completed",
-            status => status.TryGetProperty("lastVerification", out _),
-            cancellationToken
-        );
+        finally
+        {
+            Shell.Run("umount", "--lazy", scratch.FullName).Succeeded();
+        }
     }
 
     [Fact]

@@ -146,6 +146,19 @@ public sealed class AgentScenarioTests
     }
 
     [Fact]
+    public async Task An_emptied_location_gets_a_full_backup_within_a_minute()
+    {
+        await using var cluster = new SimulatedCluster();
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(10));
+        foreach (var stored in cluster.Bucket.Objects)
+            await cluster.Bucket.Connect().DeleteAsync(stored.Name, TestContext.Current.CancellationToken);
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(35));
+        var (restored, plan) = await cluster.RestoreAsync(new RecoveryTarget.Latest());
+        Assert.InRange(plan.Until, cluster.Position.Revision - 2, cluster.Position.Revision);
+        Assert.Equal(cluster.Machine.Dump(plan.Until), restored.Dump());
+    }
+
+    [Fact]
     public async Task A_requested_backup_is_kept_until_it_is_released()
     {
         await using var cluster = new SimulatedCluster();
