@@ -96,15 +96,16 @@ public static class SnapshotCommand
             return $"{member.DataDirectory} already contains the data of member {self}";
         RestoredState CreateDataDirectory(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions)
         {
-            RequireRoom(parsed, read, restoreOptions);
-            return SnapshotRestore.Run(
+            var state = SnapshotRestore.Run(
                 read,
                 member.DataDirectory,
                 member.WalDirectory,
                 new(clusterId, self),
                 InitialMembership.Entries(members),
-                restoreOptions
+                MemberCapacity.Limit(restoreOptions, member, KnowsQuota(parsed))
             );
+            ReportNeeds(parsed, state.Size);
+            return state;
         }
 
         if (backups is not null)
@@ -143,15 +144,18 @@ public static class SnapshotCommand
 
         RestoredState Measure(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions)
         {
-            RequireRoom(parsed, read, restoreOptions);
+            ReportNeeds(
+                parsed,
+                MemberCapacity.RequireRoom(Member.Read(parsed), KnowsQuota(parsed), read, restoreOptions)
+            );
             return default;
         }
     }
 
-    static void RequireRoom(ParseResult parsed, Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)
+    static bool KnowsQuota(ParseResult parsed) => Member.IsSpecified(parsed, "quota-backend-bytes");
+
+    static void ReportNeeds(ParseResult parsed, StateSize size)
     {
-        var knowsQuota = Member.IsSpecified(parsed, "quota-backend-bytes");
-        var size = MemberCapacity.RequireRoom(Member.Read(parsed), knowsQuota, read, options);
         if (MemberCapacity.DescribeNeeds(size) is { } needs)
             parsed.InvocationConfiguration.Error.WriteLine(needs);
     }

@@ -12,10 +12,20 @@ public static class MemberCapacity
     public static Capacity Of(MemberLimits limits) =>
         new(limits.QuotaBytes, FreeDiskBytes: long.MaxValue) { MemoryAdvice = MemoryBudget.AdviceFor };
 
-    /// <summary>Throws unless a member that is restored from a backend would accept writes.</summary>
+    /// <summary>Returns options with which a restore throws unless the member would accept writes.</summary>
     /// <param name="knowsQuota">
     /// Whether the command was given the member's quota. Restore procedures that were written for etcd omit it.
     /// </param>
+    public static RestoreOptions Limit(RestoreOptions options, NodeOptions member, bool knowsQuota) =>
+        options with
+        {
+            RequireRoom = size => RequireRoom(member, knowsQuota, size),
+            // A restore needs up to twice the memory per key that a member needs. Half of the ceiling is never below
+            // the state limit.
+            MaxIndexBytes = member.Limits.CeilingBytes / 2,
+        };
+
+    /// <summary>Makes the check of <see cref="Limit"/> without restoring anything.</summary>
     /// <returns>The size of the restored state.</returns>
     public static StateSize RequireRoom(
         NodeOptions member,
@@ -24,13 +34,9 @@ public static class MemberCapacity
         RestoreOptions options
     )
     {
-        var limits = knowsQuota ? member.Limits : member.Limits with { QuotaBytes = 0 };
         var size = Measure(read, options);
-        return Of(limits).CheckWritable(size, limits.StateBytes) is { } problem
-            ? throw new BootException(
-                $"nothing was restored, because the member would reject writes: {problem.Message}"
-            )
-            : size;
+        RequireRoom(member, knowsQuota, size);
+        return size;
     }
 
     /// <summary>
@@ -45,6 +51,13 @@ public static class MemberCapacity
         if (Of(MemberLimits.None with { QuotaBytes = NodeOptions.DefaultQuotaBytes }).CheckQuota(size.DataBytes) is { })
             needs.Add($"--quota-backend-bytes above {size.DataBytes}");
         return needs is [] ? null : $"every member needs {string.Join(" and ", needs)}";
+    }
+
+    static void RequireRoom(NodeOptions member, bool knowsQuota, StateSize size)
+    {
+        var limits = knowsQuota ? member.Limits : member.Limits with { QuotaBytes = 0 };
+        if (Of(limits).CheckWritable(size, limits.StateBytes) is { } problem)
+            throw new BootException($"nothing was restored, because the member would reject writes: {problem.Message}");
     }
 
     static StateSize Measure(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)

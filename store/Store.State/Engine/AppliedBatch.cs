@@ -16,8 +16,11 @@ sealed class AppliedBatch
     public void Put(Table table, byte[] key, ReadOnlyMemory<byte> value)
     {
         Writes.Put(table, key, value);
-        Hash = Fold(Fold(Hash, key), value.Span);
+        HashPut(key, value.Span);
     }
+
+    /// <summary>Adds a put to the hash that reaches the engine in another way.</summary>
+    public void HashPut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Hash = Fold(Fold(Hash, key), value);
 
     public void Delete(Table table, byte[] key)
     {

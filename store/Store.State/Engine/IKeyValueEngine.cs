@@ -28,6 +28,9 @@ public interface IKeyValueEngine
     /// <summary>Applies the batch atomically. The batch may be reused after <see cref="EngineBatch.Clear"/>.</summary>
     void Write(EngineBatch batch);
 
+    /// <summary>Starts to fill an empty table.</summary>
+    ITableLoader Load(Table table) => new BatchLoader(this, table);
+
     /// <summary>Returns the value of a key, or <c>null</c> if the key does not exist.</summary>
     byte[]? Get(Table table, ReadOnlySpan<byte> key);
 
@@ -76,6 +79,16 @@ public interface IEngineSnapshot : IDisposable
     IEnumerable<byte[]?> Values(Table table, IEnumerable<byte[]> keys);
 
     IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to);
+
+    /// <summary>
+    /// Like <see cref="Scan"/>, but for long scans: it reads ahead, and the memory of each row is valid only until the
+    /// next row is requested.
+    /// </summary>
+    IEnumerable<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Stream(Table table, byte[] from, byte[] to)
+    {
+        foreach (var (key, value) in Scan(table, from, to))
+            yield return (key, value);
+    }
 }
 
 /// <summary>A key-value pair read from the engine. The caller owns both arrays.</summary>

@@ -50,6 +50,7 @@ static class BackendKeys
     /// <summary>The StoreCluster-specific key that stores the cluster's feature level in 8 bytes.</summary>
     public static ReadOnlySpan<byte> FeatureLevel => "featureLevel"u8;
 
+    public const int MaxRevisionBytes = RevisionBytes + 1;
     const int RevisionBytes = 17;
     const byte TombstoneMark = (byte)'t';
 
@@ -60,12 +61,19 @@ static class BackendKeys
     public static byte[] Revision(RowId id, bool tombstone = false)
     {
         var key = new byte[tombstone ? RevisionBytes + 1 : RevisionBytes];
+        WriteRevision(key, id, tombstone);
+        return key;
+    }
+
+    /// <summary>Writes a revision key and returns its length.</summary>
+    public static int WriteRevision(Span<byte> key, RowId id, bool tombstone)
+    {
         BinaryPrimitives.WriteInt64BigEndian(key, id.Main.Value);
         key[8] = (byte)'_';
-        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(9), id.Sub);
+        BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Sub);
         if (tombstone)
             key[RevisionBytes] = TombstoneMark;
-        return key;
+        return tombstone ? MaxRevisionBytes : RevisionBytes;
     }
 
     public static (RowId Id, bool Tombstone) ReadRevision(ReadOnlySpan<byte> key) =>

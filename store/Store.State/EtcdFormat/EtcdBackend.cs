@@ -107,27 +107,19 @@ public static class EtcdBackend
     {
         var reader = view.Reader;
         var compacted = after == Revision.None ? reader.Compacted.Highest : RevisionMap.Never;
+        var surviving = new SurvivingRows(reader.Root, compacted);
+        var key = new byte[BackendKeys.MaxRevisionBytes];
         foreach (var (id, row) in view.Rows(after))
         {
-            var tombstone = Row.IsTombstone(row.Span);
-            if (id.Main.Value <= compacted && !IsRetained(reader, id, tombstone, row.Span))
+            if (!surviving.Contains(id))
                 continue;
+            var tombstone = Row.IsTombstone(row.Span);
             var encoded = Row.KeyValue(row);
             yield return new(
-                BackendKeys.Revision(id, tombstone),
+                key.AsMemory(0, BackendKeys.WriteRevision(key, id, tombstone)),
                 tombstone ? encoded[..KeyValueCodec.KeyFieldSize(Row.Fields(row.Span).Key)] : encoded
             );
         }
-    }
-
-    static bool IsRetained(RangeReader reader, RowId id, bool tombstone, ReadOnlySpan<byte> row)
-    {
-        if (tombstone && id.Main.Value < reader.Compacted.Highest)
-            return false;
-        if (IndexReader.Find(reader.Root, Row.Fields(row).Key) is not { } entry)
-            return false;
-        _ = entry.TryAt(reader.Compacted.Highest, out var newest);
-        return newest == id;
     }
 
     /// <summary>Encodes a lease as leasepb.Lease.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Replication;
@@ -51,6 +52,15 @@ public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
     /// <summary>Whether the backend was salvaged, so that any of its revisions may lack changes.</summary>
     public bool IsSalvaged { get; init; }
 
+    /// <summary>Receives the size of the state before the restore completes, and throws to refuse it.</summary>
+    public Action<StateSize>? RequireRoom { get; init; }
+
+    /// <summary>
+    /// The <see cref="StateSize.MemoryBytes"/> above which the restore stops writing and only measures the remaining
+    /// rows. It then fails with <see cref="StateTooLargeException"/>, unless <see cref="RequireRoom"/> throws first.
+    /// </summary>
+    public long MaxIndexBytes { get; init; } = long.MaxValue;
+
     /// <summary>
     /// The default options, which bump the revision by one billion and mark it as compacted. A restored cluster must
     /// not reuse revisions. Otherwise, clients that saw later revisions would wait forever or treat new changes as
@@ -71,6 +81,8 @@ public readonly record struct RestoredState(
     int DroppedAlarms
 )
 {
+    public StateSize Size { get; init; }
+
     public int Tenants { get; init; }
 
     /// <summary>The number of tenants whose unfinished restore or import was rolled back.</summary>
@@ -86,23 +98,32 @@ public readonly record struct RestoredState(
 /// Builds a StoreCluster state from the buckets of an etcd backend. The state includes the key rows, leases and state
 /// metadata, and each row is linked to the row that it supersedes. Members are not restored, because the new cluster
 /// has its own membership. The same buckets and options always produce the same rows and hash. Invalid data causes a
-/// <see cref="BackendFormatException"/>.
+/// <see cref="BackendFormatException"/>. The key bucket is enumerated once. The key index is built in the same pass and
+/// saved, so that opening the state reads no rows.
 /// </summary>
 public sealed class StateRestore
 {
-    const long BatchBytes = 4 << 20;
-
     readonly IKeyValueEngine engine;
     readonly RestoredTenants tenants;
+    readonly IndexBuilder keys;
     readonly AppliedBatch batch = new();
-    readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
+    readonly ArrayBufferWriter<byte> rowBuffer = new();
     ReplicationRecord lineage = new();
     long compacted;
     long latest = StateMetadata.New.Revision;
     long rows;
     SpaceUsage space;
 
-    StateRestore(IKeyValueEngine engine, RestoredTenants tenants) => (this.engine, this.tenants) = (engine, tenants);
+    /// <summary>Takes over from <see cref="keys"/> at <see cref="RestoreOptions.MaxIndexBytes"/>.</summary>
+    StateSize.KeySample? overflow;
+
+    StateRestore(IKeyValueEngine engine, RestoredTenants tenants, RestoreOptions options, long compacted)
+    {
+        this.engine = engine;
+        this.tenants = tenants;
+        this.compacted = compacted;
+        keys = new IndexBuilder(HistoryStart(options));
+    }
 
     /// <summary>Restores a backend into an engine.</summary>
     /// <param name="read">
@@ -117,13 +138,10 @@ public sealed class StateRestore
     {
         var (compacted, incarnations, featureLevel) = BackendRows.Meta(read(BackendKeys.Meta));
         var tenants = new RestoredTenants(read, options, compacted);
-        var restore = new StateRestore(engine, tenants)
-        {
-            compacted = compacted,
-            lineage = BackendRows.Replication(read),
-        };
-        foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
-            restore.Add(id, tombstone, value.Span, options);
+        var restore = new StateRestore(engine, tenants, options, compacted) { lineage = BackendRows.Replication(read) };
+        restore.AddRows(read(BackendKeys.Key), options);
+        if (restore.overflow is { } sample)
+            restore.Refuse(sample.Total(leases: read(BackendKeys.Lease).Count()), options);
         // The keys that a rollback brings back may have lost their leases.
         var leases = restore.AddLeases(
             read(BackendKeys.Lease),
@@ -135,9 +153,8 @@ public sealed class StateRestore
                 restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
-        return restore.Finish(options, featureLevel, isOwnSnapshot: incarnations is not null) with
+        return restore.Finish(options, leases, featureLevel, isOwnSnapshot: incarnations is not null) with
         {
-            Leases = leases,
             DroppedAlarms = read(BackendKeys.Alarm).Count(),
             Tenants = tenants.Auth.Tenants.All.Length,
             RolledBackTenants = tenants.Rollbacks,
@@ -145,7 +162,24 @@ public sealed class StateRestore
         };
     }
 
-    void Add(RowId id, bool tombstone, ReadOnlySpan<byte> value, RestoreOptions options)
+    long HistoryStart(RestoreOptions options) => options.MarkCompacted ? long.MaxValue : compacted;
+
+    void AddRows(IEnumerable<BackendPair> pairs, RestoreOptions options)
+    {
+        using var loader = engine.Load(Table.Revisions);
+        foreach (var (id, tombstone, value) in BackendRows.Changes(pairs))
+            Add(loader, id, tombstone, value.Span, options);
+        loader.Finish();
+    }
+
+    /// <summary>The keys need their peak memory during a restore, even if later rows delete them.</summary>
+    void Refuse(StateSize final, RestoreOptions options)
+    {
+        options.RequireRoom?.Invoke(final with { MemoryBytes = Math.Max(final.MemoryBytes, keys.ResidentBytes) });
+        throw new StateTooLargeException();
+    }
+
+    void Add(ITableLoader loader, RowId id, bool tombstone, ReadOnlySpan<byte> value, RestoreOptions options)
     {
         if (!options.IsPartial)
             RequireNoGap(id, isMissing: value.IsEmpty, options);
@@ -155,10 +189,17 @@ public sealed class StateRestore
         var fields = BackendRows.Fields(id, tombstone, value);
         if (tenants.IsRolledBack(fields.Key, id.Main))
             return;
-        Put(id, fields, tombstone);
+        if (overflow is not null)
+        {
+            overflow.Add(id, fields, tombstone);
+            return;
+        }
+        Put(loader, id, fields, tombstone);
         rows++;
-        if (batch.Writes.SizeBytes > BatchBytes)
-            Write();
+        if (keys.ResidentBytes <= options.MaxIndexBytes)
+            return;
+        overflow = new StateSize.KeySample(HistoryStart(options));
+        keys.ForEach(overflow.AddIndexed);
     }
 
     /// <summary>
@@ -180,24 +221,22 @@ public sealed class StateRestore
             );
     }
 
-    void Put(RowId id, in KeyValueFields fields, bool tombstone)
+    void Put(ITableLoader loader, RowId id, in KeyValueFields fields, bool tombstone)
     {
+        var previous = keys.Add(fields.Key, MvccStore.ChangeOf(id, fields, tombstone));
+        Span<byte> key = stackalloc byte[Row.KeyBytes];
+        Row.WriteKey(key, id);
+        var size = Row.Size(fields);
+        var row = rowBuffer.GetSpan(size)[..size];
+        Row.Write(row, fields, tombstone, previous?.Id ?? RowId.None, space.SupersededBytes);
+        batch.HashPut(key, row);
+        loader.Add(key, row);
+
         var cost = tombstone ? 0 : SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length);
-        var lookup = keys.GetAlternateLookup<ReadOnlySpan<byte>>();
-        lookup.TryGetValue(fields.Key, out var previous);
-        var row = Row.Encode(fields, tombstone, previous.Id, space.SupersededBytes);
-        if (tombstone)
-            lookup.Remove(fields.Key);
-        else
-            lookup[fields.Key] = new(id, cost, fields.Lease);
-        space = space with
-        {
-            PutBytes = space.PutBytes + cost,
-            SupersededBytes = space.SupersededBytes + previous.Cost,
-        };
+        var superseded = previous is { } put ? SpaceUsage.CostOf(fields.Key.Length, put.ValueBytes) : 0;
+        space = space with { PutBytes = space.PutBytes + cost, SupersededBytes = space.SupersededBytes + superseded };
         if (id.Main.Value <= compacted)
             space = space with { CompactedBytes = space.SupersededBytes };
-        batch.Put(Table.Revisions, Row.EngineKey(id), row);
     }
 
     int AddLeases(IEnumerable<BackendPair> pairs, IEnumerable<BackendPair>? former)
@@ -206,8 +245,8 @@ public sealed class StateRestore
         if (former is not null)
         {
             var missing = new HashSet<LeaseId>();
-            foreach (var (key, id) in keys.Select(each => (each.Key, new LeaseId(each.Value.Lease))))
-                if (id.Value != 0 && !leases.ContainsKey(id) && missing.Add(id))
+            foreach (var (id, key) in keys.FirstKeysOfLeases().Select(each => (new LeaseId(each.Lease), each.Key)))
+                if (!leases.ContainsKey(id) && missing.Add(id))
                     leases[id] = LostLease(id, key);
             foreach (var lease in former.Select(BackendRows.Lease).Where(lease => missing.Contains(lease.Id)))
                 leases[lease.Id] = lease;
@@ -223,7 +262,7 @@ public sealed class StateRestore
     LeaseInfo LostLease(LeaseId id, byte[] key) =>
         new(id, RestoreOptions.LostLeaseSeconds, 0) { Tenant = tenants.Auth.Tenants.OwnerOf(key)?.Id ?? 0 };
 
-    RestoredState Finish(RestoreOptions options, uint featureLevel, bool isOwnSnapshot)
+    RestoredState Finish(RestoreOptions options, int leases, uint featureLevel, bool isOwnSnapshot)
     {
         var snapshot = Math.Max(Math.Max(latest, compacted), options.IsPartial ? options.PartialRevision : 0);
         var floor = Math.Max(snapshot, options.AboveRevision);
@@ -241,6 +280,11 @@ public sealed class StateRestore
         // See MvccStore.DiscountHistory.
         if (options.MarkCompacted || tenants.Auth.Tenants.IsInUse)
             space = space with { CompactedBytes = space.SupersededBytes };
+        var size = new StateSize(
+            ResidentCost.Total(keys.ResidentBytes, leases, authBytes: 0),
+            space.Live + (long)leases * LeaseTable.Cost
+        );
+        options.RequireRoom?.Invoke(size);
         batch.Writes.Put(
             Table.Meta,
             MetaKeys.Applied,
@@ -255,8 +299,22 @@ public sealed class StateRestore
                 }
             ).Encode()
         );
-        Write();
-        return new(new(revision), new(snapshot), rows, 0, 0);
+        engine.Write(batch.Writes);
+        if (rows > 0)
+            SaveIndex(revision);
+        return new(new(revision), new(snapshot), rows, leases, DroppedAlarms: 0) { Size = size };
+    }
+
+    void SaveIndex(long revision)
+    {
+        try
+        {
+            engine.Save(keys.Serialize(revision));
+        }
+        catch (EngineException)
+        {
+            // A disk that is too full for the index still holds a complete state, which only opens more slowly.
+        }
     }
 
     /// <summary>
@@ -279,29 +337,5 @@ public sealed class StateRestore
         };
         var record = new ReplicationRecord { Epochs = { earlier, restored } };
         batch.Put(Table.Meta, MetaKeys.Replication, record.ToByteArray());
-    }
-
-    void Write()
-    {
-        engine.Write(batch.Writes);
-        batch.Writes.Clear();
-    }
-
-    /// <summary>The latest put of a key.</summary>
-    readonly record struct LatestPut(RowId Id, int Cost, long Lease);
-
-    sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
-    {
-        public static readonly KeyComparer Instance = new();
-
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode(byte[] obj) => GetHashCode(obj.AsSpan());
-
-        public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
-
-        public int GetHashCode(ReadOnlySpan<byte> alternate) => SeededHash.Of(alternate);
-
-        public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
     }
 }

@@ -35,7 +35,7 @@ public readonly record struct StateSize(long MemoryBytes, long DataBytes)
     /// Adds up the changes of each key by its hash. To bound its own memory, it halves the range of hashes that it
     /// tracks whenever there are too many, and scales the total accordingly.
     /// </summary>
-    sealed class KeySample(long compacted)
+    internal sealed class KeySample(long compacted)
     {
         const int MaxKeys = 300_000;
 
@@ -54,7 +54,22 @@ public readonly record struct StateSize(long MemoryBytes, long DataBytes)
                 return;
             var data = tombstone ? 0 : SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length);
             var memory = (int)ResidentCost.ForLiveKey(fields.Key.Length, fields.Lease);
-            keys[hash] = keepsOlder ? new(memory, older.Revisions + 1, older.Data + data) : new(memory, 0, data);
+            Set(hash, keepsOlder ? new(memory, older.Revisions + 1, older.Data + data) : new(memory, 0, data));
+        }
+
+        /// <summary>Adds a key whose earlier changes were tracked elsewhere. Their data is not counted.</summary>
+        public void AddIndexed(ReadOnlySpan<byte> key, KeyChange change, int olderRevisions)
+        {
+            var hash = AppliedBatch.Fold(0, key);
+            if (hash > MaxHash || (change.Tombstone && olderRevisions == 0))
+                return;
+            var data = change.Tombstone ? 0 : SpaceUsage.CostOf(key.Length, change.ValueBytes);
+            Set(hash, new KeySize((int)ResidentCost.ForLiveKey(key.Length, change.Lease), olderRevisions, data));
+        }
+
+        void Set(ulong hash, KeySize size)
+        {
+            keys[hash] = size;
             if (keys.Count <= MaxKeys)
                 return;
             halvings++;

@@ -419,7 +419,7 @@ sealed class MvccStore(RowStorage storage, AppliedBatch batch, ChangeAccounting 
         Set(old, key, ChangeOf(id, fields, tombstone), older);
     }
 
-    static KeyChange ChangeOf(RowId id, in KeyValueFields fields, bool tombstone) =>
+    internal static KeyChange ChangeOf(RowId id, in KeyValueFields fields, bool tombstone) =>
         new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone);
 
     void Account(ReadOnlySpan<byte> key, in KeyEntry? previous, in KeyChange change)

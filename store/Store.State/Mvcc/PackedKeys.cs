@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -355,6 +356,42 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
             if (part < 0x80)
                 return number;
         }
+    }
+
+    /// <summary>Packs sorted keys one by one into a buffer that the next <see cref="Start"/> reuses.</summary>
+    public sealed class Builder
+    {
+        readonly ArrayBufferWriter<byte> buffer = new();
+        int prefixBytes;
+        int added;
+
+        ArraySegment<byte> Written => MemoryMarshal.TryGetArray(buffer.WrittenMemory, out var array) ? array : default;
+
+        public void Start(int count, ReadOnlySpan<byte> prefix)
+        {
+            buffer.ResetWrittenCount();
+            var header = buffer.GetSpan(HeaderBytes + count * OffsetBytes);
+            BinaryPrimitives.WriteInt32LittleEndian(header, count);
+            BinaryPrimitives.WriteInt32LittleEndian(header[4..], prefix.Length);
+            buffer.Advance(HeaderBytes + count * OffsetBytes);
+            buffer.Write(prefix);
+            prefixBytes = prefix.Length;
+            added = 0;
+        }
+
+        public void Add(ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(
+                Written.AsSpan(HeaderBytes + added++ * OffsetBytes),
+                buffer.WrittenCount
+            );
+            var suffix = key[prefixBytes..];
+            buffer.Advance(Varint.Write(buffer.GetSpan(Varint.Size((ulong)suffix.Length)), (ulong)suffix.Length));
+            buffer.Write(suffix);
+            buffer.Advance(Write(buffer.GetSpan(MaxNumbersBytes), change, older));
+        }
+
+        public PackedKeys Finish() => new(Written.Array!, start: 0, buffer.WrittenCount);
     }
 }
 

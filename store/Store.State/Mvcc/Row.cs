@@ -69,9 +69,12 @@ static class Row
     /// </summary>
     public static byte[] Checked(byte[] row)
     {
-        Invariant.Require(row.Length > HeaderBytes && row[0] == Format);
+        Check(row);
         return row;
     }
+
+    /// <inheritdoc cref="Checked"/>
+    public static void Check(ReadOnlySpan<byte> row) => Invariant.Require(row.Length > HeaderBytes && row[0] == Format);
 
     public static byte[] EngineKey(RowId id)
     {

@@ -24,16 +24,25 @@ static class SavedIndex
     /// <param name="generation">
     /// Distinguishes the index from one of data that a standby has since discarded. It is stored with the format.
     /// </param>
-    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision, ulong generation = 0)
+    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision, ulong generation = 0) =>
+        Serialize(Leaves(root), Leaves(root).LongCount(), revision, generation);
+
+    /// <summary>Serializes leaves in key order. Each is needed only until the next one is requested.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(
+        IEnumerable<LeafNode> leaves,
+        long count,
+        long revision,
+        ulong generation = 0
+    )
     {
         var header = new byte[24];
         BinaryPrimitives.WriteInt64LittleEndian(header, Tag(generation));
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), revision);
-        BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), Leaves(root).LongCount());
+        BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), count);
         yield return header;
         var chunk = new ArrayBufferWriter<byte>();
         List<byte> older = [];
-        foreach (var leaf in Leaves(root))
+        foreach (var leaf in leaves)
         {
             var keys = leaf.Keys;
             older.Clear();

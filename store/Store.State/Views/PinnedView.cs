@@ -154,15 +154,19 @@ public sealed class PinnedView : IDisposable
     /// <summary>
     /// Returns the changes after a revision, in revision order. Recent changes are read from the in-memory event buffer
     /// that watchers use. A backup agent requests recent changes every few seconds, and copying them out of the engine
-    /// each time would trigger more garbage collections.
+    /// each time would trigger more garbage collections. A row is valid only until the next one is requested.
     /// </summary>
     internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> Rows(Revision after)
     {
         Invariant.Require(View.Incomplete is null);
         var recent = published.Tail.Newest(after.Value, View.Revision.Value);
         Revision firstRecent = new(View.Revision.Value + 1 - recent.Count);
-        foreach (var (key, row) in Scan(after.Next, firstRecent))
-            yield return (Row.ReadKey(key), Row.Checked(row));
+        var from = Row.EngineKey(new RowId(after.Next, Sub: 0));
+        foreach (var (key, row) in snapshot.Stream(Table.Revisions, from, Row.EngineKey(new(firstRecent, 0))))
+        {
+            Row.Check(row.Span);
+            yield return (Row.ReadKey(key.Span), row);
+        }
         for (var i = recent.Count - 1; i >= 0; i--)
             foreach (var change in recent[i])
                 yield return (change.Id, change.Row);

@@ -173,15 +173,15 @@ public sealed class BoltFile : IDisposable
     /// <param name="maxPages">The number of pages in the file that have not been read yet.</param>
     (List<BoltElement> Elements, long Pages) ReadPage(ulong id, long maxPages)
     {
-        var header = ReadBytes(id, BoltFormat.PageHeaderBytes);
-        if (BinaryPrimitives.ReadUInt64LittleEndian(header) != id)
+        var first = ReadBytes(id, (int)meta.PageBytes);
+        if (BinaryPrimitives.ReadUInt64LittleEndian(first) != id)
             throw Corrupt(id, "the page header contains a different page ID");
-        var pages = 1L + BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(12));
+        var pages = 1L + BinaryPrimitives.ReadUInt32LittleEndian(first.AsSpan(12));
         if (pages * meta.PageBytes > Array.MaxLength)
             throw Corrupt(id, $"the page is too large ({pages} pages including overflow)");
         if (pages > maxPages)
             throw Corrupt(id, "the tree references more pages than the file contains");
-        return (Parse(id, ReadBytes(id, (int)(pages * meta.PageBytes))), pages);
+        return (Parse(id, pages == 1 ? first : ReadBytes(id, (int)(pages * meta.PageBytes))), pages);
     }
 
     List<BoltElement> Parse(ulong id, ReadOnlyMemory<byte> page)

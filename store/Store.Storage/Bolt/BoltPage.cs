@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace Store.Storage.Bolt;
@@ -11,10 +12,12 @@ sealed class BoltPage(ushort flags)
     internal const int Bytes = 4096;
 
     readonly List<BoltElement> elements = [];
+    readonly ArrayBufferWriter<byte> content = new();
     int used = BoltFormat.PageHeaderBytes;
 
     internal int Count => elements.Count;
 
+    /// <summary>The first key, which stays valid after <see cref="Clear"/> until an element is added.</summary>
     internal ReadOnlyMemory<byte> FirstKey => elements[0].Key;
 
     /// <summary>The ID of the child page that the first element references.</summary>
@@ -22,9 +25,10 @@ sealed class BoltPage(ushort flags)
 
     internal bool Fits(in BoltElement element) => elements.Count == 0 || used + element.SizeBytes <= Bytes;
 
+    /// <summary>Adds a copy of an element.</summary>
     internal void Add(in BoltElement element)
     {
-        elements.Add(element);
+        elements.Add(element with { Key = Copy(element.Key), Value = Copy(element.Value) });
         used += element.SizeBytes;
     }
 
@@ -34,6 +38,7 @@ sealed class BoltPage(ushort flags)
     internal void Clear()
     {
         elements.Clear();
+        content.ResetWrittenCount();
         used = BoltFormat.PageHeaderBytes;
     }
 
@@ -56,6 +61,14 @@ sealed class BoltPage(ushort flags)
             element.Value.Span.CopyTo(image[(position + element.Key.Length)..]);
             position += element.Key.Length + element.Value.Length;
         }
+    }
+
+    ReadOnlyMemory<byte> Copy(ReadOnlyMemory<byte> bytes)
+    {
+        var copy = content.GetMemory(bytes.Length)[..bytes.Length];
+        bytes.CopyTo(copy);
+        content.Advance(bytes.Length);
+        return copy;
     }
 
     static void WriteLeaf(Span<byte> at, in BoltElement element, int position)

@@ -229,6 +229,9 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_readoptions_set_fill_cache(nint options, byte value);
 
     [LibraryImport(Library)]
+    internal static partial void rocksdb_readoptions_set_readahead_size(nint options, nuint bytes);
+
+    [LibraryImport(Library)]
     internal static partial void rocksdb_readoptions_set_snapshot(nint options, nint snapshot);
 
     [LibraryImport(Library)]

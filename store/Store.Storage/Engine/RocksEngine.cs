@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using Store.Protocol;
 using Store.State.Engine;
@@ -169,6 +170,9 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         options.Committed?.Invoke(Stopwatch.GetElapsedTime(started));
     }
 
+    public ITableLoader Load(Table table) =>
+        new RocksLoader(database, table, batch => Run(directory, "the database cannot be written", batch.Write));
+
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
         using var use = database.Use();
@@ -205,6 +209,21 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             yield return iterator.Row();
             iterator.Next();
         }
+    }
+
+    IEnumerable<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Stream(
+        SnapshotHandle snapshot,
+        Table table,
+        byte[] from,
+        byte[] to
+    )
+    {
+        // RocksDB allocates a buffer of this size for each file that is open in the scan.
+        const int readAheadBytes = 128 << 10;
+        using var iterator = new IteratorHandle(database, snapshot, table, to, readAheadBytes);
+        var buffer = new ArrayBufferWriter<byte>();
+        for (iterator.Seek(from); HasRow(iterator, table); iterator.Next())
+            yield return iterator.CopyTo(buffer);
     }
 
     IEnumerable<byte[]?> Values(SnapshotHandle snapshot, Table table, IEnumerable<byte[]> keys)
@@ -375,6 +394,12 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
 
         public IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) =>
             engine.Scan(snapshot, table, from, to);
+
+        public IEnumerable<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)> Stream(
+            Table table,
+            byte[] from,
+            byte[] to
+        ) => engine.Stream(snapshot, table, from, to);
 
         public IEnumerable<byte[]?> Values(Table table, IEnumerable<byte[]> keys) =>
             engine.Values(snapshot, table, keys);

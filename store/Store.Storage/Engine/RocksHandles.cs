@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using Store.State.Engine;
 using static Store.Storage.Engine.RocksApi;
@@ -93,6 +94,16 @@ sealed unsafe class BatchHandle : NativeHandle
         }
     }
 
+    internal void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var family = database.FamilyOf(table);
+        fixed (
+            byte* keyStart = key,
+                valueStart = value
+        )
+            rocksdb_writebatch_put_cf(handle, family, keyStart, (nuint)key.Length, valueStart, (nuint)value.Length);
+    }
+
     internal void Write()
     {
         nint error = 0;
@@ -152,13 +163,21 @@ sealed unsafe class IteratorHandle : NativeHandle
     readonly ReadOptionsHandle options;
     readonly byte* upperBound;
 
-    internal IteratorHandle(DatabaseHandle database, SnapshotHandle? snapshot, Table table, ReadOnlyMemory<byte>? to)
+    /// <param name="readAheadBytes">The size of each read from a file, or zero to read block by block.</param>
+    internal IteratorHandle(
+        DatabaseHandle database,
+        SnapshotHandle? snapshot,
+        Table table,
+        ReadOnlyMemory<byte>? to,
+        int readAheadBytes = 0
+    )
     {
         snapshot?.AddRef();
         this.snapshot = snapshot;
         database.AddRef();
         this.database = database;
         options = new(snapshot?.Pointer ?? 0);
+        rocksdb_readoptions_set_readahead_size(options.Pointer, (nuint)readAheadBytes);
         if (to is { } bound)
         {
             upperBound = (byte*)NativeMemory.Alloc((nuint)Math.Max(1, bound.Length));
@@ -201,6 +220,17 @@ sealed unsafe class IteratorHandle : NativeHandle
     {
         var value = rocksdb_iter_value(handle, out var length);
         return new ReadOnlySpan<byte>(value, checked((int)length)).ToArray();
+    }
+
+    /// <summary>Copies the current row into a buffer, whose earlier content is discarded.</summary>
+    internal (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value) CopyTo(ArrayBufferWriter<byte> buffer)
+    {
+        var key = rocksdb_iter_key(handle, out var keyLength);
+        var value = rocksdb_iter_value(handle, out var valueLength);
+        buffer.ResetWrittenCount();
+        buffer.Write(new ReadOnlySpan<byte>(key, checked((int)keyLength)));
+        buffer.Write(new ReadOnlySpan<byte>(value, checked((int)valueLength)));
+        return (buffer.WrittenMemory[..(int)keyLength], buffer.WrittenMemory[(int)keyLength..]);
     }
 
     internal EngineRow Row()

@@ -33,7 +33,11 @@ sealed class SnapshotPages : Parser
         branch[^8] = 3;
         var inline = buckets.Select(bucket => new BackendPair(
             Utf8(bucket.Name),
-            (byte[])[.. new byte[BoltFormat.BucketHeaderBytes], .. Leaf(0, 0, [.. bucket.Pairs])]
+            (byte[])
+                [
+                    .. new byte[BoltFormat.BucketHeaderBytes],
+                    .. Leaf(0, 0, [.. bucket.Pairs.Select(pair => pair.Copy())]),
+                ]
         ));
         yield return Records.Join(meta, [], branch, Leaf(3, BoltFormat.BucketElement, [.. inline]));
     }

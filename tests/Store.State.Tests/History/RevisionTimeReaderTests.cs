@@ -152,7 +152,7 @@ public sealed class RevisionTimeReaderTests
         using var view = machine.View.Pin();
         var buckets = EtcdBackend
             .Buckets(view, after)
-            .ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+            .ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.Select(pair => pair.Copy()).ToList());
         return new(name => buckets.GetValueOrDefault(name, []), to);
     }
 

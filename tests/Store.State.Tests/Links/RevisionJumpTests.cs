@@ -68,6 +68,20 @@ public sealed class RevisionJumpTests
     }
 
     [Fact]
+    public void The_index_that_a_restore_saved_is_usable_after_the_jump()
+    {
+        var machine = Start(WithKey().Restored());
+        var restored = machine.View.Revision;
+        Jump(machine);
+        var keys = machine.Dump();
+        machine.Reopen();
+
+        Assert.True(machine.View.Revision > restored);
+        Assert.Equal((restored, 0), (machine.View.SavedIndexRevision, machine.View.RowsIndexed));
+        Assert.Equal(keys, machine.Dump());
+    }
+
+    [Fact]
     public void Only_the_leader_begins_and_any_member_continues()
     {
         var machine = Start(WithKey().Restored());

@@ -227,7 +227,9 @@ public sealed class StandbyStateTests
     ChainLink Backup(Revision after)
     {
         using var pinned = standby.View.Pin();
-        var buckets = EtcdBackend.Buckets(pinned, after).ToDictionary(each => each.Name, each => each.Pairs.ToList());
+        var buckets = EtcdBackend
+            .Buckets(pinned, after)
+            .ToDictionary(each => each.Name, each => each.Pairs.Select(pair => pair.Copy()).ToList());
         return new(name => buckets.GetValueOrDefault(name) ?? [], pinned.View.Revision);
     }
 

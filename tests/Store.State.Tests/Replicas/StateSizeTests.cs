@@ -17,7 +17,9 @@ public sealed class StateSizeTests
     {
         var machine = RandomHistory();
         using var view = machine.View.Pin();
-        var pairs = EtcdBackend.Buckets(view).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+        var pairs = EtcdBackend
+            .Buckets(view)
+            .ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.Select(pair => pair.Copy()).ToList());
 
         var size = StateSize.Of(name => pairs.GetValueOrDefault(name) ?? [], markCompacted);
 

@@ -259,7 +259,8 @@ public class EtcdBackendTests
     static List<BackendPair> Bucket(Machine machine, string name)
     {
         using var view = machine.View.Pin();
-        return [.. EtcdBackend.Buckets(view).SingleOrDefault(bucket => bucket.Name == name)?.Pairs ?? []];
+        var pairs = EtcdBackend.Buckets(view).SingleOrDefault(bucket => bucket.Name == name)?.Pairs ?? [];
+        return [.. pairs.Select(pair => pair.Copy())];
     }
 
     static string Text(Machine machine)

@@ -350,7 +350,7 @@ public sealed class TenantSnapshotTests
         public long To => to;
 
         public Dictionary<string, List<BackendPair>> Buckets { get; } =
-            buckets.ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+            buckets.ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.Select(pair => pair.Copy()).ToList());
 
         public List<BackendPair> Read(string bucket) => Buckets[bucket];
 

@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Store.Raft;
+using Store.State.Engine;
 using Store.State.EtcdFormat;
 using Store.State.Mvcc;
 using Store.State.StateMachines;
 using Store.Storage.Data;
+using Store.Storage.Engine;
 using Store.Storage.Import;
 using Xunit;
 
@@ -35,6 +37,7 @@ public sealed class SnapshotRestoreTests : IDisposable
         var boot = BootRule.Decide(storage.Content, state.Applied, state.AppliedTerm, state.Config, storage.Installed);
         Assert.Null(boot.Repair);
         Assert.Equal((new LogIndex(1), new LogIndex(1)), (boot.Start.Snapshot.Index, state.Applied));
+        Assert.Equal((restored.Revision, 0), (state.View.SavedIndexRevision, state.View.RowsIndexed));
         Assert.Equal([new NodeId(8)], state.Config.Voters);
         Assert.Equal(1, state.View.Range(new() { Key = ByteString.CopyFromUtf8("a") }).Count);
     }
@@ -146,6 +149,72 @@ public sealed class SnapshotRestoreTests : IDisposable
         SampleSnapshot.Save(Snapshot, appendHash: true, [new("photos", [])]);
         Assert.Contains("'key' and 'meta'", Fail(HashCheck.Required), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Restored_files_have_checksums_and_survive_a_repair()
+    {
+        var state = Path.Combine(directory.Path, "state");
+        using (var engine = RocksEngine.Open(state, new() { MemtableBytes = 1 << 20 }))
+        {
+            StateRestore.Run(name => name == "key" ? Rows(6_000) : [], RestoreOptions.Default, engine);
+            engine.Flush();
+            Assert.All(engine.Files().Where(file => file.IsTable), file => Assert.NotNull(file.Crc));
+        }
+        File.Delete(Directory.GetFiles(state, "MANIFEST-*").Single());
+        RocksEngine.Repair(state);
+        using var repaired = RocksEngine.Open(state, new());
+        Assert.Equal(6_000, repaired.Scan(Table.Revisions, default, to: null).Count());
+    }
+
+    [Fact]
+    public void An_error_of_the_source_propagates_unchanged_and_leaves_nothing()
+    {
+        var failure = new IOException("the download failed");
+        var rows = Rows(6_000).Select((pair, i) => i < 5_000 ? pair : throw failure);
+        Assert.Same(failure, Assert.Throws<IOException>(() => Restore(rows, RestoreOptions.Default)));
+        Assert.False(Directory.Exists(Target));
+    }
+
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(long.MaxValue)]
+    public void A_refused_restore_reports_its_whole_size_and_leaves_nothing(long maxIndexBytes)
+    {
+        Directory.CreateDirectory(Target);
+        var options = RestoreOptions.Default with
+        {
+            MaxIndexBytes = maxIndexBytes,
+            RequireRoom = size => throw new InvalidOperationException($"{size}"),
+        };
+        Assert.Equal(
+            $"{StateSize.Of(name => name == "key" ? Rows(100) : [], markCompacted: true)}",
+            Assert.Throws<InvalidOperationException>(() => Restore(Rows(100), options)).Message
+        );
+        Assert.Empty(Directory.GetFileSystemEntries(Target));
+    }
+
+    static IEnumerable<BackendPair> Rows(int count) =>
+        Enumerable
+            .Range(2, count)
+            .Select(revision => new BackendPair(
+                (byte[])[.. new byte[6], (byte)(revision >> 8), (byte)revision, (byte)'_', .. new byte[8]],
+                new Protocol.Mvccpb.KeyValue
+                {
+                    Key = ByteString.CopyFromUtf8($"key-{revision}"),
+                    ModRevision = revision,
+                    Value = ByteString.CopyFrom(new byte[1 << 10]),
+                }.ToByteArray()
+            ));
+
+    RestoredState Restore(IEnumerable<BackendPair> rows, RestoreOptions options) =>
+        SnapshotRestore.Run(
+            name => name == "key" ? rows : [],
+            Target,
+            walDirectory: null,
+            Identity,
+            SampleSnapshot.BootstrapRequest(),
+            options
+        );
 
     public void Dispose() => directory.Dispose();
 

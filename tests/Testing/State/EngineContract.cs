@@ -22,6 +22,31 @@ public abstract class EngineContract
     }
 
     [Fact]
+    public void Loaded_rows_are_copied_and_can_be_streamed_within_bounds()
+    {
+        var engine = Open();
+        var value = new byte[100 << 10];
+        using (var loader = engine.Load(Table.Revisions))
+        {
+            for (byte i = 0; i < 100; i++)
+            {
+                value.AsSpan().Fill(i);
+                loader.Add([i], value.AsSpan(i));
+            }
+            loader.Finish();
+        }
+        using var snapshot = engine.Snapshot();
+        Assert.Equal(
+            Enumerable.Range(1, 98).Select(i => (i, value.Length - i)),
+            snapshot
+                .Stream(Table.Revisions, [1], [99])
+                .Select(row => ((int)row.Key.Span[0], row.Value.Span.Count(row.Key.Span[0])))
+                .ToList()
+        );
+        Assert.Equal(100, engine.Scan(Table.Revisions, default, null).Count());
+    }
+
+    [Fact]
     public void An_empty_value_is_distinct_from_a_missing_row()
     {
         var engine = Open();

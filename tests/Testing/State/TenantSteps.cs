@@ -94,7 +94,10 @@ public static class TenantSteps
             var buckets = exported is null
                 ? EtcdBackend.Buckets(view)
                 : TenantBackend.Buckets(view, machine.Tenant(exported));
-            var pairs = buckets.ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+            var pairs = buckets.ToDictionary(
+                bucket => bucket.Name,
+                bucket => bucket.Pairs.Select(pair => pair.Copy()).ToList()
+            );
             var engine = new MemoryEngine();
             StateRestore.Run(name => pairs.GetValueOrDefault(name) ?? [], options ?? RestoreOptions.Default, engine);
             return new Machine(engine: engine);
