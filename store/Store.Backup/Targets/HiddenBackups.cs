@@ -24,16 +24,19 @@ static class HiddenBackups
         var hidden = new List<Lifetime>();
         var probes = 0;
         var sets = await bucket.ListVersionedDirectoriesAsync("", cancellationToken);
+        Dictionary<string, long> logStarts = [];
         // Manifests go first, so that long logs cannot use up the budget before any manifest was seen.
-        foreach (var directory in (string[])["backups", "log"])
+        foreach (var set in sets.TakeWhile(_ => probes < MaxProbes))
+            await SeekEndAsync(after => ProbeAsync(BackupName.ManifestsOf(set), after));
+        foreach (var (set, revision) in logStarts)
         {
-            foreach (var set in sets.TakeWhile(_ => probes < MaxProbes))
+            var histories = await bucket.ListVersionedDirectoriesAsync(LogName.PrefixOf(set), cancellationToken);
+            foreach (var history in histories.TakeWhile(_ => probes < MaxProbes))
             {
-                var prefix = $"{set}/{directory}/";
-                await SeekEndAsync(after => ProbeAsync(prefix, after));
+                var prefix = LogName.PrefixOf(set, history);
+                var start = LogName.Before(set, history, new(revision, AppliedIndex: 0))[prefix.Length..];
+                await SeekEndAsync(after => ProbeAsync(prefix, after == "" ? start : after));
             }
-            if (!hidden.Exists(lifetime => lifetime.IsManifest))
-                return null;
         }
         return ChooseTime(hidden);
 
@@ -50,8 +53,12 @@ static class HiddenBackups
             await foreach (var (name, history) in objects.Take(ProbeNames))
             {
                 names.Add(name[prefix.Length..]);
-                if (history.Hidden is var (from, until))
-                    hidden.Add(new(BackupName.IsOwnManifest(name), from, until));
+                if (history.Hidden is not var (from, until))
+                    continue;
+                hidden.Add(new(BackupName.IsOwnManifest(name), from, until));
+                // Only the part of a log after the last manifest can have a later backup.
+                if (hidden[^1].IsManifest && RevisionOf(names[^1]) is { } revision)
+                    logStarts[BackupName.DirectoryOfObject(name)] = revision;
             }
             return names;
         }

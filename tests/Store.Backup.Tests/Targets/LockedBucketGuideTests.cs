@@ -53,9 +53,16 @@ public sealed partial class LockedBucketGuideTests(LocalMinio minio) : IDisposab
                     + $" --initial-advertise-peer-urls {cluster[0].PeerUrl}",
                 StringComparison.Ordinal
             );
-        Assert.NotEqual(0, (await RunAsync(AsOf().Replace(restore, ""))).ExitCode);
-        var time = Assert.NotNull(await target.FindHiddenVersionAsync(Cancellation));
-        (await RunAsync(AsOf().Replace(restore, $"--location-as-of {time:O}"))).Succeeded();
+        var current = AsOf()
+            .Replace(restore[restore.IndexOf("store snapshot restore", StringComparison.Ordinal)..], "");
+        var suggestion = AsOf().Match((await RunAsync(current)).Error);
+        Assert.True(suggestion.Success, "the error names a time at which the backups existed");
+        // Without the overwritten objects, the location looks like a new one.
+        foreach (var stored in await target.ListAsync("", Cancellation))
+            await target.DeleteAsync(stored.Name, Cancellation);
+        var check = await RunAsync($"{current.TrimEnd()} --existing-backups fail");
+        Assert.Contains("older versions exist", check.Error, StringComparison.Ordinal);
+        (await RunAsync(AsOf().Replace(restore, suggestion.Value))).Succeeded();
 
         cluster[0].Start();
         await cluster.WaitUntilReadyAsync(Cancellation);
@@ -125,6 +132,6 @@ public sealed partial class LockedBucketGuideTests(LocalMinio minio) : IDisposab
             cancellationToken: Cancellation
         );
 
-    [GeneratedRegex(@"--location-as-of \S+", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"--location-as-of \S+Z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex AsOf();
 }
