@@ -45,6 +45,7 @@ sealed class BackupHistoryReader(
             unpacked,
             request.Key,
             request.RangeEnd,
+            since: null,
             scratch,
             cancellationToken
         );
@@ -120,6 +121,7 @@ sealed class BackupHistoryReader(
                 tail,
                 request.Key,
                 request.RangeEnd,
+                recent,
                 scratch,
                 cancellationToken
             );
@@ -133,6 +135,7 @@ sealed class BackupHistoryReader(
             unpacked,
             request.Key,
             request.RangeEnd,
+            since,
             scratch,
             cancellationToken
         );

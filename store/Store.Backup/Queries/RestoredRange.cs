@@ -5,6 +5,7 @@ using Store.Backup.Scratch;
 using Store.Protocol.History;
 using Store.State.EtcdFormat;
 using Store.State.History;
+using Store.State.Mvcc;
 using Store.State.StateMachines;
 using Store.State.Views;
 using Store.Storage.Engine;
@@ -55,15 +56,19 @@ sealed class RestoredRange : IDisposable
     /// The start of the range. This argument and <paramref name="rangeEnd"/> have the same meaning as in etcd's
     /// RangeRequest.
     /// </param>
+    /// <param name="since">
+    /// A revision whose time is needed. Otherwise, only the changes and the ends of the history have correct times.
+    /// </param>
     public static Task<RestoredRange> CreateAsync(
         UnpackedBackups unpacked,
         ByteString key,
         ByteString rangeEnd,
+        long? since,
         ScratchSpace scratch,
         CancellationToken cancellationToken
     ) =>
         Task.Factory.StartNew(
-            () => Create(unpacked, key, rangeEnd, scratch, cancellationToken),
+            () => Create(unpacked, key, rangeEnd, since, scratch, cancellationToken),
             cancellationToken,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -73,6 +78,7 @@ sealed class RestoredRange : IDisposable
         UnpackedBackups unpacked,
         ByteString key,
         ByteString rangeEnd,
+        long? since,
         ScratchSpace scratch,
         CancellationToken cancellationToken
     )
@@ -80,6 +86,8 @@ sealed class RestoredRange : IDisposable
         var directory = scratch.PathOf($"restore-{Guid.NewGuid():N}");
         List<IDisposable> space = [];
         var unreserved = 0L;
+        var oldest = Math.Max(unpacked.Plan.Chain[0].Compacted, Revision.Initial.Value);
+        List<Revision> dated = [new(oldest), new(since ?? oldest), new(unpacked.Plan.Until)];
         RocksEngine? engine = null;
         try
         {
@@ -91,7 +99,7 @@ sealed class RestoredRange : IDisposable
                 rangeEnd
             );
             StateRestore.Run(
-                bucket => bucket == BucketChunk.Rows ? range(bucket).Select(Reserve) : range(bucket),
+                bucket => bucket == BucketChunk.Rows ? range(bucket).Select(Admit) : range(bucket),
                 new(BumpRevision: 0, MarkCompacted: false)
                 {
                     FormerLeases = backend.FormerLeases,
@@ -100,6 +108,7 @@ sealed class RestoredRange : IDisposable
                 },
                 engine
             );
+            backend.SaveTimes(dated, engine);
             return new(directory, space, engine, unpacked.Plan, key, rangeEnd);
         }
         catch
@@ -109,8 +118,9 @@ sealed class RestoredRange : IDisposable
             throw;
         }
 
-        BackendPair Reserve(BackendPair row)
+        BackendPair Admit(BackendPair row)
         {
+            dated.Add(new(BackendRange.RevisionOf(row)));
             if ((unreserved += row.Value.Length) < ReservationBytes)
                 return row;
             space.Add(scratch.Reserve(unreserved));

@@ -47,8 +47,6 @@ sealed class RowReader : IDisposable
         decoded = new(blocks.Count, i => Decode(i, token), _ => 1, DecodedBlocks);
     }
 
-    public bool HasRows(BlockContent content) => blocksOf.Contains(content);
-
     /// <summary>Returns the selected rows of one snapshot. A pair is valid until the next one is requested.</summary>
     public IEnumerable<BackendPair> Read(BlockContent content)
     {

@@ -208,14 +208,6 @@ public sealed class UnpackedBackups : IDisposable
         }
         selected.AddRange(ranges.SelectMany(range => range.Content.Blocks.Skip(range.First).Take(range.Count)));
         owned.Push(rows = new(ranges, reader.Advanced, cancellationToken));
-        if (!onlyKey.IsEmpty)
-            chain =
-            [
-                .. chain.Where((each, i) => i == 0 || i == chain.Count - 1 || HasRows(each) || HasRows(chain[i - 1])),
-            ];
-
-        // The timestamp of a snapshot's last revisions is in the next one, so that stays as well.
-        bool HasRows(Unpacked snapshot) => snapshot.Blocks is null || rows.HasRows(snapshot.Blocks);
 
         bool IsSelected(IndexedBlock block) =>
             block.Bucket == BucketChunk.Rows

@@ -1,3 +1,4 @@
+using Store.State.Engine;
 using Store.State.Mvcc;
 
 namespace Store.State.EtcdFormat;
@@ -59,7 +60,8 @@ public sealed class BackendChain
 
     /// <summary>
     /// Whether to ignore the compactions that are recorded in later backups. If <c>true</c>, all history since the
-    /// compacted revision of the first backup is available.
+    /// compacted revision of the first backup is available. A day of it has 86,400 timestamps, so the meta bucket
+    /// omits them, and <see cref="SaveTimes"/> adds those that are needed.
     /// </summary>
     public bool KeepsHistory { get; init; }
 
@@ -90,6 +92,31 @@ public sealed class BackendChain
             BackendKeys.Tenants => TenantBucket.Combine(links, until),
             _ => links[^1].Read(bucket),
         };
+
+    /// <summary>
+    /// Writes the timestamps that date some revisions into a restored state. The timestamp of a revision is the first
+    /// one at or after it, which can be in a later backup.
+    /// </summary>
+    public void SaveTimes(IEnumerable<Revision> revisions, IKeyValueEngine engine)
+    {
+        var undated = new Queue<Revision>(revisions.OrderBy(revision => revision.Value));
+        var batch = new EngineBatch();
+        foreach (var (i, link) in links.Index())
+        {
+            // A last link that was rewound also has the timestamps after its end.
+            if (!undated.TryPeek(out var first) || (first > link.To && i < links.Count - 1))
+                continue;
+            foreach (var time in BackendRows.RevisionTimes(link.Read(BackendKeys.Meta)))
+            {
+                var count = undated.Count;
+                while (undated.TryPeek(out var next) && next <= time.Revision)
+                    undated.Dequeue();
+                if (undated.Count < count)
+                    batch.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision.Value), time.Encode());
+            }
+        }
+        engine.Write(batch);
+    }
 
     IEnumerable<BackendPair> ReadRows()
     {
@@ -122,7 +149,7 @@ public sealed class BackendChain
                     ? CompactRevisionOf(links[0])
                     : links.Select(CompactRevisionOf).LastOrDefault(revision => revision <= until)
             );
-        var times = RevisionTimes().ToList();
+        List<BackendPair> times = KeepsHistory ? [] : [.. RevisionTimes()];
         foreach (var pair in links[^1].Read(BackendKeys.Meta))
         {
             if (BackendKeys.ReadTime(pair.Key.Span) is not null)
@@ -146,11 +173,7 @@ public sealed class BackendChain
         }
     }
 
-    /// <summary>
-    /// Returns the revision timestamps from all backups in the chain. If history is kept, the result also includes the
-    /// first timestamp after the requested revision. That timestamp marks the end of the one-second interval in which
-    /// the revision may have been created.
-    /// </summary>
+    /// <summary>Returns the revision timestamps from all backups in the chain.</summary>
     IEnumerable<BackendPair> RevisionTimes()
     {
         var seen = Revision.None;
@@ -158,11 +181,7 @@ public sealed class BackendChain
         {
             foreach (var pair in link.Read(BackendKeys.Meta))
             {
-                if (
-                    BackendKeys.ReadTime(pair.Key.Span) is not { } revision
-                    || revision <= seen
-                    || (revision > until && !(KeepsHistory && seen < until))
-                )
+                if (BackendKeys.ReadTime(pair.Key.Span) is not { } revision || revision <= seen || revision > until)
                     continue;
                 seen = revision;
                 yield return pair;
