@@ -9,20 +9,28 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     /// The backups, newest first. Of those that end with the same state, the one with the shortest chain comes first.
     /// The order does not depend on the listing, so every restore makes the same choice.
     /// </summary>
-    readonly List<Manifest> history =
-    [
-        .. backups
-            .OrderByDescending(backup => (backup.Position, backup.IsFull, backup.Level, backup.Time))
-            .ThenBy(backup => backup.Id, StringComparer.Ordinal),
-    ];
+    List<Manifest> History =>
+        field ??= [
+            .. backups
+                .OrderByDescending(backup => (backup.Position, backup.IsFull, backup.Level, backup.Time))
+                .ThenBy(backup => backup.Id, StringComparer.Ordinal),
+        ];
 
-    IEnumerable<Manifest> FullBackups => history.Where(backup => backup.IsFull);
+    /// <summary>
+    /// The full backups, newest first. A chain from an older one never reaches further than one from a newer one.
+    /// </summary>
+    IEnumerable<Manifest> FullBackups => History.Where(backup => backup.IsFull);
 
     /// <summary>Returns the plan for the last state that can be restored.</summary>
-    public RecoveryPlan? Newest() =>
-        history
-            .Select(backup => PlanFor(backup, BackupStates.Last(backup), backup.To))
+    public RecoveryPlan? Newest()
+    {
+        // The agent asks at every step, so the backups before the last full one are not even sorted.
+        var start = backups.Where(backup => backup.IsFull).Max(full => (Position?)full.Position);
+        var recent = new BackupChains([.. backups.Where(backup => backup.Position >= start)]);
+        return recent
+            .History.Select(backup => recent.PlanFor(backup, BackupStates.Last(backup), backup.To))
             .FirstOrDefault(plan => plan is not null);
+    }
 
     /// <summary>
     /// Returns the plan for a revision, with the first state at or after that revision. Later backups therefore do not
@@ -31,7 +39,7 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     /// <param name="asOf">See <see cref="RecoveryTarget.Revision.AsOf"/>.</param>
     public RecoveryPlan? AtRevision(long revision, DateTimeOffset? asOf)
     {
-        var candidates = history
+        var candidates = History
             .SelectMany(backup => StatesFor(backup, revision, asOf).Select(state => (Backup: backup, State: state)))
             .OrderBy(each => (each.State.Position, !each.Backup.IsFull, each.State.Time))
             .ToList();
@@ -49,8 +57,9 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     public RecoveryPlan? Covering(long since, long until) =>
         FullBackups
             .Where(full => full.Compacted <= since)
+            .Take(1)
             .SelectMany(full =>
-                new[] { history.Where(backup => !backup.IsFull), history }.Select(steps => Extend(full, steps, until))
+                new[] { History.Where(backup => !backup.IsFull), History }.Select(steps => Extend(full, steps, until))
             )
             .Where(chain => chain[^1].To >= until)
             .Select(chain => new RecoveryPlan(chain, until))
@@ -81,13 +90,12 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     {
         if (last.IsFull)
             return new([last], revision) { State = state };
-        var steps = history
-            .Where(backup =>
-                !backup.IsFull && backup.Position < state.Position && (backup.To < revision || backup.To <= last.From)
-            )
-            .ToList();
+        var steps = History.Where(backup =>
+            !backup.IsFull && backup.Position < state.Position && (backup.To < revision || backup.To <= last.From)
+        );
         return FullBackups
             .Where(full => full.To <= revision && full.Position <= state.Position)
+            .Take(1)
             .Select(full => Extend(full, steps, until: long.MaxValue))
             .Where(chain => chain[^1].To >= last.From)
             .Select(chain => new RecoveryPlan([.. chain, last], revision) { State = state })
@@ -100,16 +108,23 @@ sealed class BackupChains(IReadOnlyCollection<Manifest> backups)
     /// <param name="steps">The candidates, newest first.</param>
     static List<Manifest> Extend(Manifest full, IEnumerable<Manifest> steps, long until)
     {
+        // A step is useful only if it starts before all newer ones, so these are ordered by both start and end.
+        Stack<Manifest> useful = [];
+        foreach (var step in steps.TakeWhile(step => step.Position > full.Position))
+            if (!useful.TryPeek(out var newer) || StartOf(step) < StartOf(newer))
+                useful.Push(step);
         List<Manifest> chain = [full];
-        while (
-            chain[^1] is var end
-            && end.To < until
-            && steps
-                .TakeWhile(step => step.Position > end.Position)
-                .FirstOrDefault(step => (step.IsFull ? step.Compacted : step.From) <= end.To)
-                is { } next
-        )
+        while (chain[^1] is var end && end.To < until)
+        {
+            var next = end;
+            while (useful.TryPeek(out var step) && StartOf(step) <= end.To)
+                next = useful.Pop();
+            if (next.Position <= end.Position)
+                break;
             chain.Add(next);
+        }
         return chain;
     }
+
+    static long StartOf(Manifest step) => step.IsFull ? step.Compacted : step.From;
 }

@@ -33,6 +33,12 @@ public sealed record Lineage(Manifest? End, IReadOnlyList<Fork> Forks)
     /// <summary>Returns the backups of the member's current history.</summary>
     public CatalogContent Current(CatalogContent content) => content.Where(backup => backup.History == History);
 
+    /// <summary>Returns whether another lineage selects the same backups from any content.</summary>
+    public bool SelectsLike(Lineage other) =>
+        History == other.History
+        && Forks.SequenceEqual(other.Forks)
+        && (Checked is null ? other.Checked is null : other.Checked?.SequenceEqual(Checked) is true);
+
     CatalogContent Select(CatalogContent content, bool withDiscarded)
     {
         var histories = new Histories(content.All);

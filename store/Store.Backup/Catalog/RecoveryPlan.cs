@@ -170,12 +170,12 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
                 + ". Specify a revision instead of a time, with --at (spec.revision in a StoreRestore)";
             return null;
         }
+        var chains = histories.ToDictionary(history => history.Key, history => new BackupChains(history.Value));
         var plan = points
             .Take((int)found[0].Last)
             .Reverse()
             .Select(each =>
-                new BackupChains(histories[each.Backup.History]).AtRevision(each.Point.Revision, each.Point.Time)
-                    is { } chain
+                chains[each.Backup.History].AtRevision(each.Point.Revision, each.Point.Time) is { } chain
                     ? chain with
                     {
                         Point = each.Point,
