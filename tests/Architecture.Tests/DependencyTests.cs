@@ -39,6 +39,7 @@ public sealed class DependencyTests
         ["Operator.Controller"] = ["Operator.Core", "Store.Client"],
         ["Operator.Cli"] = ["Operator.Core", "Store.WebConsole"],
         ["Store.Simulation"] = ["Store.State", "Store.Raft", "Store.Replication", "Testing"],
+        ["Store.Backup.Simulation"] = ["Store.Backup", "Testing"],
         ["Store.Fuzz"] = ["Store", "Testing"],
     };
 
@@ -70,6 +71,7 @@ public sealed class DependencyTests
 
     [Theory]
     [InlineData("Store.Simulation")]
+    [InlineData("Store.Backup.Simulation")]
     [InlineData("Store.Fuzz")]
     public void A_test_tool_references_only_the_projects_that_it_tests(string name) =>
         Assert.Empty(Project.All[name].References.Except(Allowed[name]));

@@ -53,13 +53,17 @@ sealed record Options
           --backup-parts A,B    Like --backups, but only these parts: pods and keys compare one member with etcd, large
                                 compares it with more pods, window restores the point before an automatic full backup
                                 under the load of many nodes, and latency measures writes during full backups under
-                                that load, in --rounds.
+                                that load, in --rounds. history simulates three agents that have days of backups, and
+                                measures their monthly cost and how soon restores and queries respond.
           --backup-gigabytes N  Size of the part pods (default: 1).
           --backup-factor N     Size of the part large, as a multiple of the part pods (default: 10).
           --backup-keys N       Number of keys in the part keys, with values of 100 bytes (default: 2000000).
           --backup-nodes N      Nodes in the parts window and latency, each with --pods-per-node (default: 5000).
           --backup-seconds S    Length of the quiet and of the busy half of each round of the part latency (default:
                                 20). The load has a burst every 10 seconds, so use a multiple of that.
+          --backup-days N       Days of earlier backups in the part history (default: 6).
+          --backup-split N      Store those days in N times as many merged backups, as a busier cluster does.
+          --backup-minutes N    Simulated minutes for which the agents run in the part history (default: 90).
           --pauses              Measure how long writes stall on three members during compaction of a million
                                 revisions, defragmentation, snapshots, and the loss of a follower and of the leader
                                 (about 7 minutes). Includes --large-commands.
@@ -169,6 +173,9 @@ sealed record Options
     public int BackupKeys { get; init; } = 2_000_000;
     public int BackupNodes { get; init; } = 5_000;
     public TimeSpan BackupPeriod { get; init; } = TimeSpan.FromSeconds(20);
+    public double BackupDays { get; init; } = 6;
+    public int BackupSplit { get; init; } = 1;
+    public int BackupMinutes { get; init; } = 90;
 
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
@@ -278,6 +285,9 @@ sealed record Options
             "--backup-gigabytes" => this with { BackupGigabytes = double.Parse(value, CultureInfo.InvariantCulture) },
             "--backup-factor" => this with { BackupFactor = double.Parse(value, CultureInfo.InvariantCulture) },
             "--backup-seconds" => this with { BackupPeriod = Seconds(value) },
+            "--backup-days" => this with { BackupDays = double.Parse(value, CultureInfo.InvariantCulture) },
+            "--backup-split" => this with { BackupSplit = int.Parse(value, CultureInfo.InvariantCulture) },
+            "--backup-minutes" => this with { BackupMinutes = int.Parse(value, CultureInfo.InvariantCulture) },
             "--backup-keys" => this with { BackupKeys = int.Parse(value, CultureInfo.InvariantCulture) },
             "--backup-nodes" => this with { BackupNodes = int.Parse(value, CultureInfo.InvariantCulture) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },

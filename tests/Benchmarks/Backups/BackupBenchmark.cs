@@ -16,7 +16,10 @@ static class BackupBenchmark
             await idle.MeasureKeysAsync();
         if (options.BackupParts.Contains(BackupPart.Window) || options.BackupParts.Contains(BackupPart.Latency))
             await LoadedBackups.MeasureAsync(options, table, stop);
-        return table.Render();
+        if (!options.BackupParts.Contains(BackupPart.History))
+            return table.Render();
+        await HistoryBackups.MeasureAsync(options, table, stop);
+        return $"{table.Render()}\n{HistoryBackups.Method}\n";
     }
 }
 
@@ -28,4 +31,5 @@ enum BackupPart
     Large,
     Window,
     Latency,
+    History,
 }

@@ -21,7 +21,14 @@ sealed class RatioTable
     public void AddBytes(string name, long value, string other, long reference, params Goal[] goals) =>
         Append(name, Text(value), $"{other}: {Text(reference)}", (double)value / reference, goals);
 
+    public void AddText(string name, string value) => Append($"| {name} | {value} | | | |");
+
+    public void AddLimited(string name, double value, string unit, Goal goal) =>
+        Append($"| {name} | {value:N2} {unit} | | | {goal} {unit}: {Verdict(goal, value)} |");
+
     public string Render() => rows.ToString();
+
+    static string Verdict(Goal goal, double value) => goal.IsMetBy(value) ? "pass" : "**miss**";
 
     static string Text(TimeSpan duration) =>
         duration.TotalSeconds < 1 ? $"{duration.TotalMilliseconds:N1} ms" : $"{duration.TotalSeconds:N1} s";
@@ -30,7 +37,7 @@ sealed class RatioTable
 
     void Append(string name, string value, string reference, double ratio, Goal[] goals)
     {
-        var verdicts = goals.Select(goal => $"{goal}: {(goal.IsMetBy(ratio) ? "pass" : "**miss**")}");
+        var verdicts = goals.Select(goal => $"{goal}: {Verdict(goal, ratio)}");
         Append($"| {name} | {value} | {reference} | {ratio:N2} | {string.Join("; ", verdicts)} |");
     }
 

@@ -3,7 +3,7 @@ using Store.Backup.Format;
 using Store.Backup.Loops;
 using Store.Backup.Monitoring;
 
-namespace Store.Backup.Tests;
+namespace Store.Backup.Simulation;
 
 /// <summary>One process of an agent. It runs the real backup loop, one step at a time.</summary>
 sealed class SimulatedAgent : IAsyncDisposable

@@ -7,7 +7,7 @@ using Store.Backup.Scratch;
 using Store.Backup.Targets;
 using Store.State.EtcdFormat;
 
-namespace Store.Backup.Tests;
+namespace Store.Backup.Simulation;
 
 /// <summary>Three members with their agents and a bucket, on a clock that the test advances.</summary>
 sealed class SimulatedCluster : IAsyncDisposable
@@ -30,14 +30,19 @@ sealed class SimulatedCluster : IAsyncDisposable
         Agents = [.. Enumerable.Range(1, 3).Select(id => new SimulatedAgent(this, (ulong)id, random.Next()))];
     }
 
-    /// <summary>It starts in the past, because a restore rules out times after the real clock's.</summary>
-    public FakeTimeProvider Clock { get; } = new(new(2026, 1, 5, 0, 0, 0, TimeSpan.Zero));
+    /// <summary>The clock starts in the past, because a restore rules out times after the real clock's.</summary>
+    public static DateTimeOffset Start { get; } = new(2026, 1, 5, 0, 0, 0, TimeSpan.Zero);
+
+    public FakeTimeProvider Clock { get; } = new(Start);
 
     public DateTimeOffset Now => Clock.GetUtcNow();
 
-    public Machine Machine { get; } = new();
+    public Machine Machine { get; init; } = new();
 
-    public Position Position => new(Machine.View.Revision.Value, Machine.View.Applied.Value);
+    /// <summary>The number of log entries that precede those of the <see cref="Machine"/>.</summary>
+    public ulong EarlierEntries { get; init; }
+
+    public Position Position => new(Machine.View.Revision.Value, EarlierEntries + Machine.View.Applied.Value);
 
     public KeyFiles? Keys { get; }
 

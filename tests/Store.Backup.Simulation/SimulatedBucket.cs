@@ -2,7 +2,7 @@ using System.Text;
 using Store.Backup.Targets;
 using Store.State.Engine;
 
-namespace Store.Backup.Tests;
+namespace Store.Backup.Simulation;
 
 /// <summary>A versioned bucket in memory, which counts its requests and the names that its listings pass.</summary>
 sealed class SimulatedBucket(TimeProvider time)
@@ -21,6 +21,8 @@ sealed class SimulatedBucket(TimeProvider time)
     public TimeSpan LockPeriod { get; init; }
 
     public RequestCounts Requests { get; set; }
+
+    public long DownloadedBytes { get; set; }
 
     public IReadOnlyList<StoredObject> Objects
     {
@@ -61,9 +63,11 @@ sealed class SimulatedBucket(TimeProvider time)
     byte[]? Get(string name, long from, int bytes)
     {
         Requests = Requests with { Gets = Requests.Gets + 1 };
-        return objects.GetValueOrDefault(name).Content is { } content
+        var range = objects.GetValueOrDefault(name).Content is { } content
             ? content[(int)Math.Min(from, content.Length)..(int)Math.Min(from + bytes, content.Length)]
             : null;
+        DownloadedBytes += range?.Length ?? 0;
+        return range;
     }
 
     IReadOnlyList<StoredObject> List(string prefix, string after)

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Store.Backup.Tests;
+namespace Store.Backup.Simulation;
 
 /// <summary>
 /// The contents of two key files: the file that the agents use and the file that is used for restores. The files are

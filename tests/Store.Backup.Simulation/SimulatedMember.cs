@@ -6,12 +6,12 @@ using Store.Protocol.Backup;
 using Store.State.EtcdFormat;
 using Store.State.Views;
 
-namespace Store.Backup.Tests;
+namespace Store.Backup.Simulation;
 
 /// <summary>A member of a <see cref="SimulatedCluster"/>. All members serve the same state machine.</summary>
 sealed class SimulatedMember(SimulatedCluster cluster, ulong id) : IMember
 {
-    const ulong ClusterId = 0xaa,
+    public const ulong ClusterId = 0xaa,
         Incarnation = 0x11;
 
     /// <summary>The full snapshot that is being sent, and the time at which it will end.</summary>
@@ -80,7 +80,7 @@ sealed class SimulatedMember(SimulatedCluster cluster, ulong id) : IMember
             ClusterId = ClusterId,
             Incarnation = Incarnation,
             MemberId = id,
-            AppliedIndex = pinned.View.Applied.Value,
+            AppliedIndex = cluster.EarlierEntries + pinned.View.Applied.Value,
             Revision = pinned.View.Revision.Value,
             CompactRevision = pinned.View.CompactionPoints.Highest,
             Checksum = pinned.RevisionChecksum(pinned.View.Revision),
