@@ -4,6 +4,7 @@ using Store.Backup.Catalog;
 using Store.Backup.Loops;
 using Store.Backup.Planning;
 using Store.Backup.Startup;
+using Store.Backup.Targets;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
@@ -34,6 +35,12 @@ public static class AgentCommand
     static readonly Option<string> Location = Vocabulary.Location(
             "Backup target (required): a directory on a separate volume, s3://BUCKET/PREFIX,"
                 + " azblob://CONTAINER/PREFIX or gs://BUCKET/PREFIX."
+        ),
+        SecondLocation = Value(
+            "--second-location",
+            "URL",
+            "Second backup target, which gets its own backups with the same key and retention. An outage of one"
+                + " location does not affect the other."
         ),
         EncryptionKey = Value(
             "--encryption-key-file",
@@ -174,6 +181,7 @@ public static class AgentCommand
     {
         var command = new Command("agent", Description)
             .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, Unencrypted])
+            .WithOptions([SecondLocation, .. ObjectStoreOptions.Second.All])
             .WithOptions([ClusterName, ScratchDir, ScratchLimit])
             .WithOptions([Endpoint, .. ConnectionSettings.All])
             .WithOptions([.. PolicyOptions, GarbageGrace])
@@ -198,9 +206,11 @@ public static class AgentCommand
             ?? throw new ConfigurationException("--location is required; see 'store agent --help'");
         if (parsed.GetValue(Unencrypted) && parsed.IsSpecified(EncryptionKey))
             throw new ConfigurationException($"specify either {EncryptionKey.Name} or {Unencrypted.Name}, not both");
+        var first = ObjectStoreOptions.Read(parsed, Location.Name, location);
         var options = new AgentOptions
         {
-            Location = ObjectStoreOptions.Read(parsed, Location.Name, location),
+            Location = first,
+            SecondLocation = ReadSecondLocation(parsed, first),
             ClusterName = parsed.GetValue(ClusterName),
             EncryptionKeyFile = parsed.GetValue(EncryptionKey),
             // Use a subdirectory, because the agent empties it and the configured directory may contain other files.
@@ -244,6 +254,34 @@ public static class AgentCommand
                     $"{option.Name} must be at most 100000, not {parsed.GetNumber(option)}"
                 );
     }
+
+    static LocationOptions? ReadSecondLocation(ParseResult parsed, LocationOptions first)
+    {
+        if (parsed.GetValue(SecondLocation) is not { } text)
+            return ObjectStoreOptions.Second.All.FirstOrDefault(parsed.IsSpecified) is { } unexpected
+                ? throw new ConfigurationException($"{unexpected.Name} requires {SecondLocation.Name}")
+                : null;
+        var second = ObjectStoreOptions.Second.Read(parsed, SecondLocation.Name, text);
+        var (one, other) = (DirectoryOf(first), DirectoryOf(second));
+        return one.StartsWith(other, StringComparison.Ordinal) || other.StartsWith(one, StringComparison.Ordinal)
+            ? throw new ConfigurationException(
+                $"{Location.Name} and {SecondLocation.Name} must be different locations that do not contain each other"
+            )
+            : second;
+    }
+
+    /// <summary>Returns a text that ends with a slash, and that identifies a location and its server.</summary>
+    static string DirectoryOf(LocationOptions location) =>
+        (
+            location switch
+            {
+                LocationOptions.LocalDirectory(var path) => path,
+                LocationOptions.S3 bucket => $"s3 {bucket.Endpoint} {bucket.Bucket}/{bucket.Prefix}",
+                LocationOptions.Azure container =>
+                    $"azblob {container.Endpoint} {container.Account} {container.Container}/{container.Prefix}",
+                LocationOptions.Gcs bucket => $"gs {bucket.Endpoint} {bucket.Bucket}/{bucket.Prefix}",
+            }
+        ).TrimEnd('/') + "/";
 
     static Uri MemberUrl(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && MemberOptions.IsUnixSocket(url)

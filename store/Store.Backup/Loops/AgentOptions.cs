@@ -12,6 +12,9 @@ public sealed record AgentOptions
 
     public required LocationOptions Location { get; init; }
 
+    /// <summary>A location that gets an independent chain of backups with the same settings.</summary>
+    public LocationOptions? SecondLocation { get; init; }
+
     /// <inheritdoc cref="Format.Manifest.ClusterName"/>
     public string? ClusterName { get; init; }
 

@@ -23,13 +23,15 @@ sealed class AgentServices : IDisposable
     readonly TimeProvider time;
 
     /// <summary>Creates the services, which own the target and the member.</summary>
+    /// <param name="scratch">The scratch space, if it is shared with the services of another location.</param>
     public AgentServices(
         AgentOptions options,
         BackupKey? key,
         IBackupTarget location,
         IMember member,
         string version,
-        TimeProvider time
+        TimeProvider time,
+        ScratchSpace? scratch = null
     )
     {
         (this.time, keyFile, Key, Member) = (time, options.EncryptionKeyFile, key, member);
@@ -39,7 +41,7 @@ sealed class AgentServices : IDisposable
         Reader = new(target, key) { DamageCatalog = Catalog };
         Lineages = new(Member);
         PlaintextRetention = new(target, Lineages.QueryAsync);
-        Scratch = new(options.ScratchDirectory, options.MaxScratchBytes);
+        Scratch = scratch ?? new(options.ScratchDirectory, options.MaxScratchBytes);
         var writer = new BackupWriter(target, Catalog, key);
         Creator = new(Member, writer, options.FullRateLimit, options.ClusterName, NewId, time);
         Merger = new(Reader, writer, Scratch, version);
@@ -49,10 +51,10 @@ sealed class AgentServices : IDisposable
     }
 
     /// <summary>Reads the key file, and connects to the configured location and member.</summary>
-    public static AgentServices Open(AgentOptions options, string version, TimeProvider time)
+    public static AgentServices Open(AgentOptions options, ScratchSpace scratch, string version, TimeProvider time)
     {
         var key = options.EncryptionKeyFile is { } file ? BackupKey.ReadForWriting(file) : null;
-        return new(options, key, options.Location.Open(), new LocalMember(options.Member), version, time)
+        return new(options, key, options.Location.Open(), new LocalMember(options.Member), version, time, scratch)
         {
             Prioritize = backup => LowPriority.RunAsync(backup, time),
         };

@@ -4,124 +4,122 @@ using Store.Backup.Format;
 namespace Store.Backup.Monitoring;
 
 /// <summary>Defines the agent's Prometheus metrics. Each metric exists to support an alert or a dashboard.</summary>
-static class AgentMetrics
+/// <param name="prefix">The start of each metric's name.</param>
+/// <param name="note">The end of each metric's description.</param>
+sealed class AgentMetrics(string prefix, string note)
 {
     public const string MeterName = "Store.Agent";
     static readonly Meter Meter = new(MeterName);
 
-    public static readonly Counter<long> Failures = Meter.CreateCounter<long>(
-        "store_backup_failures_total",
+    public static readonly AgentMetrics First = new("store_backup_", ""),
+        Second = new("store_backup_second_", " Applies to --second-location.");
+
+    readonly Counter<long> failures = Meter.CreateCounter<long>(
+        prefix + "failures_total",
         null,
-        "Total number of failed backup attempts, by reason."
+        "Total number of failed backup attempts, by reason." + note
     );
 
-    static readonly Counter<long> BackupsTaken = Meter.CreateCounter<long>(
-        "store_backup_taken_total",
+    readonly Counter<long> backupsTaken = Meter.CreateCounter<long>(
+        prefix + "taken_total",
         null,
-        "Total number of backups taken by this agent, by kind."
+        "Total number of backups taken by this agent, by kind." + note
     );
-    static readonly Counter<long> StoredBytes = Meter.CreateCounter<long>(
-        "store_backup_stored_bytes_total",
+    readonly Counter<long> storedBytes = Meter.CreateCounter<long>(
+        prefix + "stored_bytes_total",
         null,
-        "Total number of bytes stored by this agent, by backup kind."
+        "Total number of bytes stored by this agent, by backup kind." + note
     );
-    static readonly Histogram<double> BackupSeconds = Meter.CreateHistogram<double>(
-        "store_backup_duration_seconds",
+    readonly Histogram<double> backupSeconds = Meter.CreateHistogram<double>(
+        prefix + "duration_seconds",
         null,
-        "Time in seconds from requesting a snapshot to publishing the manifest, by backup kind.",
+        "Time in seconds from requesting a snapshot to publishing the manifest, by backup kind." + note,
         null,
         new() { HistogramBucketBoundaries = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800] }
     );
 
-    public static void RecordBackup(Manifest backup, TimeSpan duration)
+    public void RecordFailure(BackupFailure failure) =>
+        failures.Add(1, new KeyValuePair<string, object?>("reason", failure.ToString()));
+
+    public void RecordBackup(Manifest backup, TimeSpan duration)
     {
         var kind = new KeyValuePair<string, object?>("kind", backup.IsFull ? "full" : "incremental");
-        BackupsTaken.Add(1, kind);
-        StoredBytes.Add(backup.StoredBytes, kind);
-        BackupSeconds.Record(duration.TotalSeconds, kind);
+        backupsTaken.Add(1, kind);
+        storedBytes.Add(backup.StoredBytes, kind);
+        backupSeconds.Record(duration.TotalSeconds, kind);
     }
 
     /// <summary>
     /// Registers the gauges. A gauge without a value is omitted, so that it cannot be mistaken for a very old
     /// timestamp.
     /// </summary>
-    public static void Observe(AgentState state, TimeProvider time)
+    public void Observe(AgentState state, TimeProvider time)
     {
         double? IfListed(int count) => state.Status.Directory.Length > 0 ? count : null;
         Gauge(
-            "store_backup_recoverable_timestamp_seconds",
+            "recoverable_timestamp_seconds",
             "Unix time of the latest recovery point. All writes acknowledged before this time can be restored.",
             () => ToUnixSeconds(state.Status.RecoverableTo)
         );
-        Gauge("store_backup_recoverable_age_seconds", "Age of the latest recovery point in seconds.", () =>
+        Gauge("recoverable_age_seconds", "Age of the latest recovery point in seconds.", () =>
             (time.GetUtcNow() - state.Status.RecoverableTo)?.TotalSeconds
         );
         Gauge(
-            "store_backup_recoverable_from_timestamp_seconds",
+            "recoverable_from_timestamp_seconds",
             "Unix time of the start of the recovery window. Any point in time since then can be restored.",
             () => ToUnixSeconds(state.Status.RecoverableFrom)
         );
         Gauge(
-            "store_backup_window_holes",
+            "window_holes",
             "Number of periods before the recovery window that are damaged or were never backed up.",
             () => IfListed(state.Status.Holes.Count)
         );
-        Gauge("store_backup_clones", "Number of clones of the cluster that have backups in its directory.", () =>
+        Gauge("clones", "Number of clones of the cluster that have backups in its directory.", () =>
             IfListed(state.Status.Clones.Count)
         );
-        Gauge("store_backup_recoverable_revision", "Latest revision that can be restored.", () =>
+        Gauge("recoverable_revision", "Latest revision that can be restored.", () =>
             state.Status.RecoverableTo is null ? null : state.Status.RecoverableRevision
         );
-        Gauge("store_backup_last_full_timestamp_seconds", "Unix time of the latest full backup.", () =>
+        Gauge("last_full_timestamp_seconds", "Unix time of the latest full backup.", () =>
             ToUnixSeconds(state.Status.LastFull?.Time)
         );
-        Gauge("store_backup_last_full_size_bytes", "Uncompressed size of the latest full backup in bytes.", () =>
+        Gauge("last_full_size_bytes", "Uncompressed size of the latest full backup in bytes.", () =>
             state.Status.LastFull?.Bytes
         );
-        Gauge("store_backup_last_full_stored_bytes", "Stored size of the latest full backup in bytes.", () =>
+        Gauge("last_full_stored_bytes", "Stored size of the latest full backup in bytes.", () =>
             state.Status.LastFull?.StoredBytes
         );
-        Gauge("store_backup_full_backups", "Number of full backups at the backup target.", () =>
-            IfListed(state.Status.FullBackups)
-        );
-        Gauge("store_backup_incremental_backups", "Number of incremental backups at the backup target.", () =>
+        Gauge("full_backups", "Number of full backups at the backup target.", () => IfListed(state.Status.FullBackups));
+        Gauge("incremental_backups", "Number of incremental backups at the backup target.", () =>
             IfListed(state.Status.IncrementalBackups)
         );
-        Gauge("store_backup_unusable", "Number of unusable backups at the backup target.", () =>
-            IfListed(state.Unusable)
+        Gauge("unusable", "Number of unusable backups at the backup target.", () => IfListed(state.Unusable));
+        Gauge("agent_active", "Whether this agent is the active agent that takes backups (1) or not (0).", () =>
+            state.Status.Active ? 1 : 0
         );
-        Gauge(
-            "store_backup_agent_active",
-            "Whether this agent is the active agent that takes backups (1) or not (0).",
-            () => state.Status.Active ? 1 : 0
-        );
-        Gauge(
-            "store_backup_verification_success",
-            "Whether the last restore verification succeeded (1) or failed (0).",
-            () =>
-                state.Status.LastVerification is { } verification
-                    ? verification.Problem is null
-                        ? 1
-                        : 0
-                    : null
-        );
-        Gauge("store_backup_verification_timestamp_seconds", "Unix time of the last restore verification.", () =>
+        Gauge("verification_success", "Whether the last restore verification succeeded (1) or failed (0).", () => state
+                .Status
+                .LastVerification
+                is { } verification
+                ? verification.Problem is null
+                    ? 1
+                    : 0
+                : null);
+        Gauge("verification_timestamp_seconds", "Unix time of the last restore verification.", () =>
             ToUnixSeconds(state.Status.LastVerification?.At)
         );
-        Gauge(
-            "store_backup_verification_duration_seconds",
-            "Duration of the last restore verification in seconds.",
-            () => state.Status.LastVerification?.Duration.TotalSeconds
+        Gauge("verification_duration_seconds", "Duration of the last restore verification in seconds.", () =>
+            state.Status.LastVerification?.Duration.TotalSeconds
         );
     }
 
     static double? ToUnixSeconds(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() / 1000.0;
 
-    static void Gauge(string name, string description, Func<double?> value) =>
+    void Gauge(string name, string description, Func<double?> value) =>
         Meter.CreateObservableGauge(
-            name,
+            prefix + name,
             () => value() is { } known ? [new Measurement<double>(known)] : Array.Empty<Measurement<double>>(),
             null,
-            description
+            description + note
         );
 }

@@ -13,12 +13,25 @@ sealed class AgentState
 {
     public const int MaxOlderWindows = 100;
 
+    const int MaxForwardedRequests = 100;
+
     /// <summary>Serializes updates. Readers need no lock, because the values are immutable.</summary>
     readonly Lock gate = new();
     volatile AgentStatus status = new();
     volatile AgentRequests requests = new();
     volatile int unusable;
     volatile string? backupToVerify;
+
+    /// <summary>Only the backup loop uses it.</summary>
+    BackupOverview? overview;
+
+    /// <summary>The requests that were passed on to <see cref="Second"/>, by their original parameters.</summary>
+    readonly Dictionary<(string After, string? Hold), FullBackupRequest> forwarded = [];
+
+    public AgentMetrics Metrics { get; init; } = AgentMetrics.First;
+
+    /// <summary>The state of the second location, which also gets the requests for backups and releases.</summary>
+    public AgentState? Second { get; init; }
 
     public AgentStatus Status => status;
 
@@ -51,10 +64,10 @@ sealed class AgentState
     /// <param name="listed">All backups in the member's directory, of which only those in its lineage count.</param>
     public void Observe(MemberStatus member, CatalogContent listed, Lineage lineage, DateTimeOffset now)
     {
-        var content = lineage.Past(listed);
-        var clones = BackupSet.FindAll(listed).Where(set => set.HasClone).ToList();
+        if (overview?.IsCurrent(listed, lineage, now) is not true)
+            overview = new(listed, lineage, now);
+        var (content, clones, newest, windows) = (overview.Past, overview.Clones, overview.Newest, overview.Windows);
         var own = clones.Find(set => lineage.History is { } history && set.Matches(Histories.SetIdOf(history)));
-        var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
         // If nothing was written since the last backup, that backup still represents the member's state.
         var backedUp =
@@ -65,8 +78,6 @@ sealed class AgentState
         // The state of a standby also stops changing when it has lost its source.
         var to =
             end?.Points[^1] is { LagMs: not null } point && point.CompleteTime < now ? point.CompleteTime : backedUp;
-        var windows = RecoveryWindow.FindAll(BackupTimeline.WithCorrectedTimes(content.Backups, now));
-        var ambiguous = AmbiguousPeriod.FindAll(content.Backups, now);
         lock (gate)
         {
             status = status with
@@ -80,7 +91,7 @@ sealed class AgentState
                 Older = [.. windows.SkipLast(1).TakeLast(MaxOlderWindows)],
                 Holes = [.. RecoveryHole.FindAll(windows).TakeLast(MaxOlderWindows)],
                 RecoverableTo = to,
-                Ambiguous = ambiguous,
+                Ambiguous = overview.Ambiguous,
                 RecoverableRevision = newest?.Until ?? 0,
                 FullBackups = content.Backups.Count(backup => backup.IsFull),
                 IncrementalBackups = content.Backups.Count(backup => !backup.IsFull),
@@ -110,8 +121,20 @@ sealed class AgentState
     /// </summary>
     /// <param name="after">See <see cref="FullBackupRequest.After"/>.</param>
     /// <param name="hold">The name of a hold that keeps the backup, or <c>null</c>.</param>
-    public void RequestFull(string after, DateTimeOffset now, string? hold = null) =>
+    public void RequestFull(string after, DateTimeOffset now, string? hold = null)
+    {
         Request(pending => pending.WithFull(new(after, now), hold));
+        if (Second is null)
+            return;
+        var request = Forward(after, now, hold);
+        Second.Request(pending => pending.WithFull(request, hold));
+    }
+
+    public void Release(string hold)
+    {
+        Request(pending => pending.WithRelease(hold));
+        Second?.Release(hold);
+    }
 
     public void Request(Func<AgentRequests, AgentRequests> change)
     {
@@ -131,7 +154,7 @@ sealed class AgentState
     /// </summary>
     public void RecordBackup(Manifest backup, TimeSpan duration)
     {
-        AgentMetrics.RecordBackup(backup, duration);
+        Metrics.RecordBackup(backup, duration);
         var summary = BackupSummary.Of(backup);
         lock (gate)
             status = backup.IsFull ? status with { LastFull = summary } : status with { LastIncremental = summary };
@@ -139,7 +162,7 @@ sealed class AgentState
 
     public void RecordFailure(BackupException failure, DateTimeOffset now)
     {
-        AgentMetrics.Failures.Add(1, new KeyValuePair<string, object?>("reason", failure.Failure.ToString()));
+        Metrics.RecordFailure(failure.Failure);
         lock (gate)
             status = status with { LastFailure = new(now, failure.Failure.ToString(), failure.Message) };
     }
@@ -148,6 +171,24 @@ sealed class AgentState
     {
         lock (gate)
             status = status with { LastVerification = result };
+    }
+
+    /// <summary>
+    /// Translates a request for the second location, whose backups have other IDs and times. It needs a backup that
+    /// starts after the request was first received.
+    /// </summary>
+    FullBackupRequest Forward(string after, DateTimeOffset now, string? hold)
+    {
+        lock (gate)
+        {
+            if (forwarded.TryGetValue((after, hold), out var known))
+                return known;
+            if (forwarded.Count == MaxForwardedRequests)
+                forwarded.Clear();
+            // An ID has only whole seconds, so the latest backup may have the current timestamp.
+            string?[] bounds = [BackupName.NewId(now, 0), Second!.Status.LastFull?.Id];
+            return forwarded[(after, hold)] = new(bounds.Max(StringComparer.Ordinal)!, now);
+        }
     }
 
     static BackupSummary? NewestIncremental(CatalogContent content) =>

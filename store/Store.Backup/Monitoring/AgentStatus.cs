@@ -76,4 +76,7 @@ public sealed record AgentStatus
     /// The periods in which a time does not identify a single revision. The list is empty unless a clock was wrong.
     /// </summary>
     public IReadOnlyList<AmbiguousPeriod> Ambiguous { get; init; } = [];
+
+    /// <summary>The status of the second location, if the agent has one.</summary>
+    public AgentStatus? Second { get; init; }
 }

@@ -7,6 +7,7 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using Store.Backup.Loops;
 using Store.Backup.Monitoring;
+using Store.Backup.Scratch;
 using Store.Storage.Files;
 
 namespace Store.Backup.Startup;
@@ -32,8 +33,10 @@ public static class AgentProcess
         var logger = logging.CreateLogger("Store.Agent");
         LowPriority.Apply(idle: false);
         PrepareScratch(options.ScratchDirectory);
-        var state = new AgentState();
-        AgentMetrics.Observe(state, Time);
+        var second = options.SecondLocation is null ? null : new AgentState { Metrics = AgentMetrics.Second };
+        var state = new AgentState { Second = second };
+        state.Metrics.Observe(state, Time);
+        second?.Metrics.Observe(second, Time);
         using var metrics = StartMetrics();
         await using var control = options.ControlUrl is { } url
             ? await ControlEndpoint.ServeAsync(url, options.Member, state)
@@ -43,9 +46,47 @@ public static class AgentProcess
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
         if (options.EncryptionKeyFile is null)
             AgentLog.NoKey(logger);
+        var scratch = new ScratchSpace(options.ScratchDirectory, options.MaxScratchBytes);
+        // Each location starts on its own thread, because opening a volume that hangs blocks.
+        List<Task> locations =
+        [
+            Task.Run(() => BackUpAsync(options, version, state, scratch, logger, stopping), CancellationToken.None),
+        ];
+        if (options.SecondLocation is { } location)
+        {
+            var (secondOptions, secondLogger) = (
+                options with
+                {
+                    Location = location,
+                },
+                logging.CreateLogger("Store.Agent.Second")
+            );
+            locations.Add(
+                Task.Run(
+                    () => BackUpAsync(secondOptions, version, second!, scratch, secondLogger, stopping),
+                    CancellationToken.None
+                )
+            );
+        }
+        await Task.WhenAll(locations);
+        AgentLog.Stopped(logger);
+    }
+
+    /// <summary>Runs the loops of one location until the agent stops.</summary>
+    static async Task BackUpAsync(
+        AgentOptions options,
+        string version,
+        AgentState state,
+        ScratchSpace scratch,
+        ILogger logger,
+        CancellationToken stopping
+    )
+    {
+        // Only the first location answers history queries, which an outage of the second would otherwise fail.
+        var servesQueries = options.Location != options.SecondLocation;
         while (!stopping.IsCancellationRequested)
         {
-            using var services = await OpenAsync(options, version, state, logger, stopping);
+            using var services = await OpenAsync(options, version, state, scratch, logger, stopping);
             if (services is null)
                 continue;
             AgentLog.Starting(
@@ -69,10 +110,12 @@ public static class AgentProcess
                         new VerificationLoop(options, services, state, Time, logger).RunAsync,
                         loopCancellation
                     ),
-                    RunThenCancelAsync(
-                        new QueryLoop(options, services, state, Time, logger).RunAsync,
-                        loopCancellation
-                    ),
+                    servesQueries
+                        ? RunThenCancelAsync(
+                            new QueryLoop(options, services, state, Time, logger).RunAsync,
+                            loopCancellation
+                        )
+                        : Task.CompletedTask,
                     RunThenCancelAsync(services.WatchKeyFileAsync, loopCancellation)
                 );
                 if (!stopping.IsCancellationRequested)
@@ -83,7 +126,6 @@ public static class AgentProcess
                 await ReportAndWaitAsync(e, state, logger, stopping);
             }
         }
-        AgentLog.Stopped(logger);
     }
 
     /// <summary>
@@ -97,13 +139,14 @@ public static class AgentProcess
         AgentOptions options,
         string version,
         AgentState state,
+        ScratchSpace scratch,
         ILogger logger,
         CancellationToken stopping
     )
     {
         try
         {
-            var services = AgentServices.Open(options, version, Time);
+            var services = AgentServices.Open(options, scratch, version, Time);
             state.Reset(services.Location, services.Reader.Recipient, services.KeyId);
             return services;
         }
@@ -178,7 +221,8 @@ public static class AgentProcess
         {
             case "/status":
                 http.Response.ContentType = "application/json";
-                return http.Response.WriteAsync(JsonSerializer.Serialize(state.Status, StatusJson.Default.AgentStatus));
+                var status = state.Status with { Second = state.Second?.Status };
+                return http.Response.WriteAsync(JsonSerializer.Serialize(status, StatusJson.Default.AgentStatus));
             case FullBackupEndpoint.Path or FullBackupEndpoint.ReleasePath when HttpMethods.IsPost(http.Request.Method):
                 return options.Member.CertFile is null
                     ? FullBackupEndpoint.HandleAsync(http, state, options.Member, options.RequestToken)

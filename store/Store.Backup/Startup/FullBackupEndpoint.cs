@@ -60,7 +60,7 @@ static class FullBackupEndpoint
                 );
             if (request.Path == ReleasePath)
             {
-                state.Request(requests => requests.WithRelease(hold));
+                state.Release(hold);
                 return (StatusCodes.Status202Accepted, "the hold will be released");
             }
         }

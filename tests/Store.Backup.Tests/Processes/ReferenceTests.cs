@@ -126,7 +126,8 @@ public sealed partial class ReferenceTests
 
     static IEnumerable<Instrument> ListAgentMetrics()
     {
-        AgentMetrics.Observe(new AgentState(), TimeProvider.System);
+        AgentMetrics.First.Observe(new AgentState(), TimeProvider.System);
+        AgentMetrics.Second.Observe(new AgentState(), TimeProvider.System);
         var metrics = new List<Instrument>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
