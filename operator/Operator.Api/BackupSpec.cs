@@ -100,9 +100,9 @@ public sealed record BackupSpec
     public ResourcesSpec? Resources { get; init; }
 
     [Doc(
-        "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs about the"
-            + " size of the store for each location. Backups in the format of version 0.1.0 need up to four times that"
-            + " size. An operation that needs more space fails with an error. Default: eight times server.quota."
+        "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs up to three"
+            + " times the size of the store for each location. Backups need none, except with images of version 0.1.0."
+            + " An operation that needs more space fails with an error. Default: eight times server.quota."
     )]
     [Size("1Mi", "20Gi")]
     public Quantity? ScratchSize { get; init; }

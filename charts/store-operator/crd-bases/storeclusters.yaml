@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "1471f9d86868215d"
+    storecluster.io/schema-hash: "5f0601feb8614bca"
 spec:
   group: storecluster.io
   names:
@@ -2204,7 +2204,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs about the size of the store for each location. Backups in the format of version 0.1.0 need up to four times that size. An operation that needs more space fails with an error. Default: eight times server.quota."
+                      description: "Maximum disk space on the node that the agent uses, such as 20Gi. A restore verification needs up to three times the size of the store for each location. Backups need none, except with images of version 0.1.0. An operation that needs more space fails with an error. Default: eight times server.quota."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 20Gi

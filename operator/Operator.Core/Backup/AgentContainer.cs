@@ -19,7 +19,7 @@ public static class AgentContainer
         RootUser = "--user=root";
 
     /// <summary>
-    /// The volume for restore verification and for backups in the format of 0.1.0, which could fill the data volume.
+    /// The volume for restore verification and for the backups of version 0.1.0, which could fill the data volume.
     /// An emptyDir volume is therefore used, even though kubectl drain then needs an extra flag.
     /// </summary>
     const string Scratch = "backup-scratch";
@@ -111,8 +111,8 @@ public static class AgentContainer
         ) == true;
 
     /// <summary>
-    /// Returns the limit for scratch space, in bytes. The default is twice the space that backups in the format of
-    /// 0.1.0 need when the store has reached its quota. It reserves nothing on the node.
+    /// Returns the limit for scratch space, in bytes. The default is twice the space that an agent of version 0.1.0
+    /// needs when the store has reached its quota. It reserves nothing on the node.
     /// </summary>
     static long ScratchBytes(StoreClusterSpec spec) =>
         (long)
