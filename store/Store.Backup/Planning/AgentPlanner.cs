@@ -10,6 +10,7 @@ namespace Store.Backup.Planning;
 sealed class AgentPlanner
 {
     static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan RequestPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>How long after its last sign another agent's full backup still counts as running.</summary>
     static readonly TimeSpan ClaimLifetime = TimeSpan.FromMinutes(1);
@@ -84,7 +85,9 @@ sealed class AgentPlanner
     AgentStep? Read()
     {
         var interval = schedule.IncrementalInterval;
-        if (!memory.IsFresh && ListingSchedule.IsListingDue(memory, UsesSlots, interval, seen.Uptime))
+        // Whoever has requested a full backup waits for the agents to report it.
+        var isAwaited = (seen.Now - seen.Requests.RequestedAt)?.Duration() < RequestPeriod;
+        if (!memory.IsFresh && ListingSchedule.IsListingDue(memory, UsesSlots && !isAwaited, interval, seen.Uptime))
             return new AgentStep.List();
         return
             UsesSlots

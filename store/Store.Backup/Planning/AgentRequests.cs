@@ -8,6 +8,9 @@ sealed record AgentRequests
 {
     public FullBackupRequest? Full { get; init; }
 
+    /// <summary>When a full backup was last requested, also by a repeated request.</summary>
+    public DateTimeOffset? RequestedAt { get; init; }
+
     /// <summary>The holds to create, each with the request for its backup.</summary>
     public ImmutableDictionary<string, FullBackupRequest> Holds { get; init; } = [];
 
@@ -21,6 +24,7 @@ sealed record AgentRequests
     public AgentRequests WithFull(FullBackupRequest request, string? hold) =>
         this with
         {
+            RequestedAt = request.Since,
             Full = Full?.After == request.After && Full.Since <= request.Since ? Full : request,
             Holds = hold is null || Holds.ContainsKey(hold) ? Holds : Holds.Add(hold, request),
             Releases = hold is null ? Releases : Releases.Remove(hold),

@@ -159,6 +159,19 @@ public sealed class AgentScenarioTests
     }
 
     [Fact]
+    public async Task The_standbys_of_an_idle_cluster_report_a_requested_backup_within_seconds()
+    {
+        await using var cluster = new SimulatedCluster();
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(10));
+        await cluster.TickAsync(Minute);
+        var last = cluster.Agents[0].Status.LastFull!.Id;
+        cluster.Agents.ForEach(agent => agent.State.RequestFull(last, cluster.Now, "safety"));
+        for (var seconds = 0; seconds < 7; seconds++)
+            await cluster.TickAsync(TimeSpan.FromSeconds(1));
+        Assert.All(cluster.Agents, agent => Assert.Equal("safety", Assert.Single(agent.Status.Holds).Name));
+    }
+
+    [Fact]
     public async Task A_requested_backup_is_kept_until_it_is_released()
     {
         await using var cluster = new SimulatedCluster();
