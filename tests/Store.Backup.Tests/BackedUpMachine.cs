@@ -39,8 +39,11 @@ sealed class BackedUpMachine : IDisposable
     /// </summary>
     public Machine Machine { get; init; } = new(new() { EventTailBytes = 2_000 });
 
-    /// <summary>The feature level of the next backups.</summary>
-    public uint FeatureLevel { get; set; } = Protocol.FeatureLevels.Newest;
+    /// <summary>The layout of the next backups.</summary>
+    public Layout Layout { get; set; } = Layout.Log;
+
+    /// <summary>A reader with the owner's key.</summary>
+    public BackupReader Reader => new(Target, keys is null ? null : BackupKey.TryParse(keys.OwnerFile));
 
     public ScratchSpace Scratch { get; }
 
@@ -83,15 +86,21 @@ sealed class BackedUpMachine : IDisposable
     /// <summary>Takes an incremental backup, or a full backup if no existing chain can be continued.</summary>
     public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken, bool withHash = true)
     {
-        var newest = RecoveryPlan
-            .Newest((await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups)
-            ?.Chain[^1];
-        return await TakeAsync(
-            newest is null || newest.To < Machine.View.HistoryFloors.Highest ? null : newest,
-            withHash,
-            cancellationToken
-        );
+        var content = await Catalog.ReadAsync(DirectoryPath, cancellationToken);
+        var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
+        if (newest is null || newest.To < Machine.View.HistoryFloors.Highest)
+            return (await TakeAsync(after: null, usesSlot: false, withHash, cancellationToken))!;
+        var isSlotFree =
+            content.Unusable.All(problem => problem.ManifestName != LogName.SlotAfter(newest))
+            && !content.All.Any(backup => !backup.IsFull && backup.Position > newest.Position);
+        var taken = await TakeAsync(newest, isSlotFree, withHash, cancellationToken)
+            ?? throw new InvalidOperationException($"the catalog lacks the backup at {LogName.SlotAfter(newest)}");
+        return Layout == Layout.Merged ? await MergeAsync(new([taken], IsRewritten: true), cancellationToken) : taken;
     }
+
+    /// <summary>Continues any backup, as a second agent can. Returns <c>null</c> if the slot is taken.</summary>
+    public Task<Manifest?> TakeAfterAsync(Manifest after, bool usesSlot, CancellationToken cancellationToken) =>
+        TakeAsync(after, usesSlot, withHash: false, cancellationToken);
 
     /// <summary>Restarts the agent with new keys, which precede the current keys in the files.</summary>
     public void Rotate(KeyFiles next)
@@ -103,19 +112,19 @@ sealed class BackedUpMachine : IDisposable
         Connect(Target);
     }
 
-    public Task<Manifest> TakeFullAsync(CancellationToken cancellationToken) =>
-        TakeAsync(null, withHash: true, cancellationToken);
+    public async Task<Manifest> TakeFullAsync(CancellationToken cancellationToken) =>
+        (await TakeAsync(after: null, usesSlot: false, withHash: true, cancellationToken))!;
 
-    async Task<Manifest> TakeAsync(Manifest? after, bool withHash, CancellationToken cancellationToken)
+    async Task<Manifest?> TakeAsync(Manifest? after, bool usesSlot, bool withHash, CancellationToken cancellationToken)
     {
         using var view = Machine.View.Pin();
         var buckets = EtcdBackend.Buckets(view, new(after?.To ?? 0));
-        var isStreamed = FeatureLevel >= Protocol.FeatureLevels.StreamedBackups;
+        var isStreamed = Layout != Layout.Files;
         using var image = isStreamed ? null : new SnapshotImage(buckets, cancellationToken);
         Advance(TimeSpan.FromSeconds(2));
         var draft = new Manifest
         {
-            FeatureLevel = FeatureLevel,
+            FeatureLevel = isStreamed ? Protocol.FeatureLevels.Newest : Protocol.FeatureLevels.First,
             Id = BackupName.NewId(Now, ids++),
             History = "history",
             Kind = after is null ? BackupKind.Full : BackupKind.Incremental,
@@ -137,10 +146,10 @@ sealed class BackedUpMachine : IDisposable
             draft = draft with
             {
                 FromIndex = after.AppliedIndex,
-                Placement = draft.Position > after.Position && !after.IsFull ? Placement.Slot : Placement.Log,
+                Placement = usesSlot && draft.Position > after.Position ? Placement.Slot : Placement.Log,
             };
         var content = image?.Read().Select(piece => new BucketChunk("", piece)) ?? BucketChunk.Encode(buckets);
-        return (await Writer.WriteAsync(draft, content.ToAsyncEnumerable(), TokenBucket.Unlimited, cancellationToken))!;
+        return await Writer.WriteAsync(draft, content.ToAsyncEnumerable(), TokenBucket.Unlimited, cancellationToken);
     }
 
     /// <summary>
@@ -174,7 +183,7 @@ sealed class BackedUpMachine : IDisposable
     /// bumped, so the restored state can be compared with the original.
     /// </summary>
     public Task<Machine> RestoreAsync(RecoveryTarget target, CancellationToken cancellationToken) =>
-        RestoreAsync(target, keys is null ? null : BackupKey.TryParse(keys.OwnerFile), cancellationToken);
+        RestoreAsync(target, Reader.Key, cancellationToken);
 
     public async Task<Machine> RestoreAsync(RecoveryTarget target, BackupKey? key, CancellationToken cancellationToken)
     {
@@ -186,6 +195,11 @@ sealed class BackedUpMachine : IDisposable
         );
         var plan = RecoveryPlanner.Find(content, null, target);
         using var unpacked = await UnpackedBackups.OpenAsync(plan, new(Target, key), Scratch, cancellationToken);
+        return Restore(unpacked);
+    }
+
+    public static Machine Restore(UnpackedBackups unpacked)
+    {
         var engine = new MemoryEngine();
         var backend = unpacked.Backend;
         StateRestore.Run(backend.Read, new(0, MarkCompacted: false) { FormerLeases = backend.FormerLeases }, engine);

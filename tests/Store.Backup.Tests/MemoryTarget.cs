@@ -17,6 +17,9 @@ sealed class MemoryTarget : IBackupTarget
     /// <summary>The names of objects that are listed but cannot be read.</summary>
     public HashSet<string> Lost { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The downloads so far.</summary>
+    public ConcurrentQueue<(string Name, int Bytes)> Reads { get; } = [];
+
     public string Location => "memory";
 
     public int Operations => operations;
@@ -49,8 +52,17 @@ sealed class MemoryTarget : IBackupTarget
 
     public async Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
     {
-        var content = await Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name));
+        var content = await GetAsync(name, from: 0, int.MaxValue, cancellationToken);
         return content?.Length > maxBytes ? throw IBackupTarget.TooLarge(Location, name, maxBytes) : content;
+    }
+
+    public async Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken)
+    {
+        if (await Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name)) is not { } content)
+            return null;
+        var range = content[(int)Math.Min(from, content.Length)..(int)Math.Min(from + bytes, content.Length)];
+        Reads.Enqueue((name, range.Length));
+        return range;
     }
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>

@@ -15,7 +15,7 @@ sealed record FuzzTarget(string Name, params Parser[] Parsers)
         new("etcd-snapshot", new SnapshotPages(), new SnapshotRows()),
         new("peer", new PeerMessages(), new SnapshotChunks()),
         new("data-directory", new WalSegments(), new SmallFiles(), new SavedIndexFile()),
-        new("backup", new BackupCatalogs(), new BackupParts()),
+        new("backup", new BackupCatalogs(), new BackupParts(), new BackupIndexes()),
         new("configuration", new ConfigFiles(), new Flags(), new TimeExpressions()),
         new("services", new ServiceCalls()),
         new("ports", new PortTraffic(isPeer: false), new PortTraffic(isPeer: true), new PeerChannels()),

@@ -56,10 +56,25 @@ static class LogMergePolicy
     }
 
     /// <summary>
+    /// Returns the first chain that does not end within a slot. Readers would skip that slot, because it is named after
+    /// its start. A first backup that no such chain can include is left out; the slot has its revisions.
+    /// </summary>
+    static List<Manifest> RunOf(List<Manifest> log)
+    {
+        var chain = ChainOf(log);
+        var last = chain.FindLastIndex(end =>
+            !log.Exists(other =>
+                other.Placement == Placement.Slot && other.Start < end.Position && end.Position < other.Position
+            )
+        );
+        return last < 0 ? RunOf(log[1..]) : chain[..(last + 1)];
+    }
+
+    /// <summary>
     /// Returns the first backups that form a chain. Two agents can have backed up the same revisions, which is no
     /// obstacle as long as the states remain in order.
     /// </summary>
-    static List<Manifest> RunOf(List<Manifest> log) =>
+    static List<Manifest> ChainOf(List<Manifest> log) =>
         [
             .. log.Take(MaxRunLength)
                 .TakeWhile(

@@ -107,13 +107,26 @@ sealed class SetReader(IBackupTarget target, ManifestCache cache, CatalogIndex i
                 cancellationToken
             );
             var merged = Usable(named).Where(backup => backup.Level > 0).ToList();
-            names.RemoveAll(each => merged.Exists(each.Name.IsCoveredBy));
+            // Another agent's slot can extend past a merged backup. The next slot's name shows where it ends.
+            var starts = names.Where(each => each.Name.To is null).Select(each => each.Name.From).ToList();
+            names.RemoveAll(each =>
+                IsMerged(
+                    each.Name,
+                    each.Name.To ?? starts.Where(start => start > each.Name.From).Min(start => (Position?)start)
+                )
+            );
             var slots = await ReadAsync(
                 names.Where(each => each.Name.To is null).Select(each => each.Stored),
                 listing,
                 cancellationToken
             );
+            slots.RemoveAll(each =>
+                LogName.Parse(each.Stored.Name) is { } name && IsMerged(name, each.Manifest?.Position ?? name.From)
+            );
             return [.. named.IntersectBy(names.Select(each => each.Stored.Name), each => each.Stored.Name), .. slots];
+
+            bool IsMerged(LogName name, Position? to) =>
+                merged.Exists(backup => name.IsCoveredBy(backup) && to <= backup.Position);
         }
     }
 

@@ -172,6 +172,7 @@ static class PartCodec
         {
             // The frame requires a larger window or a dictionary.
         }
+        plain.Dispose();
         throw Damaged(backup, number, "it cannot be decompressed");
     }
 

@@ -76,6 +76,7 @@ public static class RecoveryPlanner
                 FindUnusableAfter(content, plan, target)
                 ?? FindUnusableInLog(content, plan, target)
                 ?? FindGapAfter(own, plan, target)
+                ?? FindGapAt(own, plan, target)
             )
                 is { } newer
             ? throw new BackupException(
@@ -151,7 +152,7 @@ public static class RecoveryPlanner
         return content.Unusable.FirstOrDefault(problem =>
             LogName.Parse(problem.ManifestName ?? "") is { } name
             && (name.Directory, name.History) == (last.DirectoryPath, last.History)
-            && (name.From >= state || name.To > state)
+            && (name.From >= state || MayEndAfter(content, name, state))
             && (
                 tooLate is null
                 || name.From < tooLate.Start
@@ -159,6 +160,22 @@ public static class RecoveryPlanner
             )
         );
     }
+
+    /// <summary>
+    /// Returns whether an unusable backup that starts before a state may end after it, because the log continues past
+    /// full backups. A slot's name has no end, so only a backup that continues or replaces it can rule that out.
+    /// </summary>
+    static bool MayEndAfter(CatalogContent content, LogName name, Position state) =>
+        name.To is { } to
+            ? to > state
+            : !content.Backups.Any(backup =>
+                backup.History == name.History
+                && (
+                    backup.IsFull
+                        ? backup.Previous > name.From.Revision && backup.Position <= state
+                        : backup.Position > name.From && backup.Start <= state
+                )
+            );
 
     /// <summary>
     /// Returns whether a backup may contain changes that have no revision, such as changes to users and leases. This
@@ -237,6 +254,28 @@ public static class RecoveryPlanner
                     + $" {stranded.From} are missing, and backup {stranded.Id} depends on them; recover the deleted"
                     + $" objects from the bucket's version history or from a copy of the backup location"
             );
+    }
+
+    /// <summary>
+    /// Detects a time among missing backups: the backup after the plan's state does not start with that state. The end
+    /// of a <see cref="RecoveryWindow"/> is rounded up, so the first second does not count.
+    /// </summary>
+    static BackupException? FindGapAt(List<Manifest> backups, RecoveryPlan plan, RecoveryTarget target)
+    {
+        if (target is not RecoveryTarget.Time(var at) || at - plan.State.Time < TimeSpan.FromSeconds(1))
+            return null;
+        var state = plan.State.Position;
+        var later = backups.FindAll(backup => backup.History == plan.Chain[0].History && backup.Position > state);
+        return
+            later.MinBy(backup => backup.Position) is { IsFull: false } next
+            && later.TrueForAll(backup => backup.IsFull ? backup.To > next.To : backup.Start > state)
+            ? new(
+                BackupFailure.Damaged,
+                $"the backups between revision {plan.Until} and backup {next.Id} are missing, and may have that time;"
+                    + $" recover the deleted objects from the bucket's version history or from a copy of the backup"
+                    + $" location"
+            )
+            : null;
     }
 
     static bool IsRestorable(List<Manifest> backups, Manifest backup) =>

@@ -15,24 +15,29 @@ public sealed class CrashTests
 {
     static readonly RetentionPolicy KeepLatestOnly = new(0, 0, 0, 0, 1);
 
-    public static IEnumerable<TheoryDataRow<bool, long>> Crashes =>
-        [
-            new(true, MergePolicy.MaxRewriteBytes),
-            .. new TheoryDataRow<bool, long>[]
+    public static IEnumerable<TheoryDataRow<Layout, bool, long>> Crashes =>
+        new[] { Layout.Files, Layout.Log }.SelectMany(layout =>
+            new TheoryDataRow<Layout, bool, long>[]
             {
-                new(false, MergePolicy.MaxRewriteBytes),
-                new(false, 0),
-                new(true, 0),
-            }.Select(row => row.With(new SoakAttribute(Shard.Backups))),
-        ];
+                new(layout, false, MergePolicy.MaxRewriteBytes),
+                new(layout, false, 0),
+                new(layout, true, 0),
+            }
+                .Select(row => row.With(new SoakAttribute(Shard.Backups)))
+                .Prepend(new TheoryDataRow<Layout, bool, long>(layout, true, MergePolicy.MaxRewriteBytes))
+        );
 
     [Theory]
     [MemberData(nameof(Crashes))]
-    public async Task Every_backup_that_is_listed_after_a_crash_can_be_restored(bool crashesAfter, long maxRewriteBytes)
+    public async Task Every_backup_that_is_listed_after_a_crash_can_be_restored(
+        Layout layout,
+        bool crashesAfter,
+        long maxRewriteBytes
+    )
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var before = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: before) { MaxRewriteBytes = maxRewriteBytes };
+        using var backups = new BackedUpMachine(target: before) { Layout = layout, MaxRewriteBytes = maxRewriteBytes };
         await FillAsync(backups, cancellationToken);
         var known = RecoveryPlan
             .Newest((await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken)).Backups)!
@@ -51,7 +56,7 @@ public sealed class CrashTests
         }
         // The crash points cover a backup, a merge, retention and garbage collection. A lower count means that one of
         // these steps is no longer exercised.
-        Assert.True(crashes > 120, crashes.ToString(CultureInfo.InvariantCulture));
+        Assert.True(crashes > (layout == Layout.Files ? 120 : 100), crashes.ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>
@@ -129,12 +134,14 @@ public sealed class CrashTests
     /// The agent's credentials may not permit deleting objects. If the agent merged the same backups again, every
     /// attempt would leave another copy.
     /// </summary>
-    [Fact]
-    public async Task Merged_backups_that_could_not_be_deleted_are_not_merged_again()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    public async Task Merged_backups_that_could_not_be_deleted_are_not_merged_again(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
+        using var backups = new BackedUpMachine(target: target) { Layout = layout };
         await FillAsync(backups, cancellationToken);
         backups.Machine.Put("last");
         await backups.TakeNextAsync(cancellationToken);
@@ -143,7 +150,9 @@ public sealed class CrashTests
         var merged = target.Objects.Keys.Order(StringComparer.Ordinal).ToList();
         foreach (var (name, content) in before.Objects)
             target.Objects[name] = content;
-        Assert.True(await backups.MergeAsync(cancellationToken));
+        // At feature level 1, repeating the merge removes its sources. In the log, they are garbage.
+        Assert.Equal(layout == Layout.Files, await backups.MergeAsync(cancellationToken));
+        await backups.Catalog.CollectGarbageAsync(BackedUpMachine.DirectoryPath, OrphanTracker.None, cancellationToken);
         Assert.Equal(merged, target.Objects.Keys.Order(StringComparer.Ordinal).ToList());
     }
 

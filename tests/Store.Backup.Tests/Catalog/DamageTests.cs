@@ -12,9 +12,13 @@ namespace Store.Backup.Tests;
 /// </summary>
 public sealed class DamageTests
 {
-    static async Task<BackedUpMachine> TwoChainsAsync(MemoryTarget target, CancellationToken cancellationToken)
+    static async Task<BackedUpMachine> TwoChainsAsync(
+        MemoryTarget target,
+        Layout layout,
+        CancellationToken cancellationToken
+    )
     {
-        var backups = new BackedUpMachine(target: target);
+        var backups = new BackedUpMachine(target: target) { Layout = layout };
         backups.Machine.Put("a", "1");
         await backups.TakeFullAsync(cancellationToken);
         backups.Machine.Put("a", "2");
@@ -24,12 +28,17 @@ public sealed class DamageTests
         return backups;
     }
 
-    [Fact]
-    public async Task A_modified_or_missing_part_is_detected_and_reported_by_name()
+    static async Task<List<Manifest>> OldestFirstAsync(BackedUpMachine backups, CancellationToken cancellationToken) =>
+        [.. (await backups.Catalog.ReadAsync("", cancellationToken)).Backups.OrderBy(backup => backup.Position)];
+
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Merged)]
+    public async Task A_modified_or_missing_part_is_detected_and_reported_by_name(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         foreach (
             var part in target
                 .Objects.Keys.Where(name => name.Contains("/parts/", StringComparison.Ordinal))
@@ -61,12 +70,14 @@ public sealed class DamageTests
     /// The agent scans the backup target every few minutes and backs up lost data again, so the damage is repaired long
     /// before a restore is needed.
     /// </summary>
-    [Fact]
-    public async Task A_backup_with_a_missing_part_is_unusable_until_the_part_reappears()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Merged)]
+    public async Task A_backup_with_a_missing_part_is_unusable_until_the_part_reappears(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         Task InspectAsync() => backups.Catalog.CheckPartsAsync(BackedUpMachine.DirectoryPath, cancellationToken);
         async Task<CatalogContent> ReadAsync() =>
             await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
@@ -100,14 +111,17 @@ public sealed class DamageTests
         Assert.Equal((4, 0), ((await ReadAsync()).Backups.Count, (await ReadAsync()).Unusable.Count));
     }
 
-    [Fact]
-    public async Task A_damaged_manifest_is_reported_and_does_not_affect_the_other_backups()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
+    public async Task A_damaged_manifest_is_reported_and_does_not_affect_the_other_backups(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
-        var newest = target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).Last();
-        target.Objects[newest] = [.. target.Objects[newest][..^9], .. "damaged\n"u8];
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
+        var newest = BackupName.ForManifest((await OldestFirstAsync(backups, cancellationToken))[^1]);
+        target.Objects[newest][10] ^= 1;
         var content = await new BackupCatalog(target, null).ReadAsync("", cancellationToken);
         Assert.Contains("manifest is damaged", Assert.Single(content.Unusable).Message, StringComparison.Ordinal);
         var rejected = await FailAsync(backups);
@@ -115,25 +129,25 @@ public sealed class DamageTests
         Assert.EndsWith("specify revision 3", rejected, StringComparison.Ordinal);
         Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancellationToken)).Dump());
         // The parts of the damaged backup are not garbage collected, because an administrator may want to inspect them.
-        Assert.Empty(
-            Orphans.Find(
-                await target.ListAsync("", cancellationToken),
-                await backups.Catalog.ReadAsync("", cancellationToken)
-            )
-        );
+        Assert.Empty(Orphans.Find(await target.ListAsync("", cancellationToken), content));
     }
 
     /// <summary>
     /// An incremental backup without a new revision can still contain changes. Silently skipping it could, for example,
     /// restore a user that was just deleted.
     /// </summary>
-    [Fact]
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
     [Tier2]
-    public async Task A_damaged_incremental_backup_with_no_new_revision_blocks_a_restore_until_a_later_one_exists()
+    public async Task A_damaged_incremental_backup_with_no_new_revision_blocks_a_restore_until_a_later_one_exists(
+        Layout layout
+    )
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         backups.Machine.Grant(7);
         backups.Advance(BackupSchedule.IdleInterval);
         var leaseOnly = BackupName.ForManifest(await backups.TakeNextAsync(cancellationToken));
@@ -152,12 +166,14 @@ public sealed class DamageTests
     }
 
     /// <summary>Some servers still list objects that were lost or recently deleted.</summary>
-    [Fact]
-    public async Task A_listed_backup_that_does_not_exist_is_reported_unless_it_was_merged()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    public async Task A_listed_backup_that_does_not_exist_is_reported_unless_it_was_merged(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         for (var i = 1; i < MergePolicy.RunLength; i++)
         {
             backups.Machine.Put("b");
@@ -192,15 +208,18 @@ public sealed class DamageTests
     }
 
     /// <summary>An older state must never be mistaken for the latest one.</summary>
-    [Fact]
-    public async Task A_gap_in_a_backup_chain_is_reported_but_a_full_backup_in_progress_is_not()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
+    public async Task A_gap_in_a_backup_chain_is_reported_but_a_full_backup_in_progress_is_not(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         backups.Machine.Put("a", "4");
         await backups.TakeNextAsync(cancellationToken);
-        var manifests = target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).ToList();
+        var manifests = (await OldestFirstAsync(backups, cancellationToken)).ConvertAll(BackupName.ForManifest);
         target.Objects.TryRemove(manifests[^2], out var middle);
         var rejected = await FailAsync(backups);
         Assert.Contains("revisions 4 to 4", rejected, StringComparison.Ordinal);
@@ -224,9 +243,9 @@ public sealed class DamageTests
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
-        target.Objects[$"00000000000000bb/backups/{2:d19}-{0:d19}-full-20991127T203400Z-00000001.json"] =
-            "damaged"u8.ToArray();
+        using var backups = await TwoChainsAsync(target, Layout.Log, cancellationToken);
+        var other = BackupName.DirectoryOf("00000000000000bb", "0000000000000022");
+        target.Objects[$"{other}/backups/{2:d19}-{0:d19}-full-20991127T203400Z-00000001.json"] = "damaged"u8.ToArray();
         Assert.Contains(
             $"--backup-set {BackedUpMachine.Incarnation}",
             await FailAsync(backups),
@@ -261,22 +280,24 @@ public sealed class DamageTests
     /// Uses two full backups and three incremental backups. For every combination of damaged backups, the suggested
     /// fallback must be the latest revision that can still be restored.
     /// </summary>
-    [Fact]
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
     [Tier2]
-    public async Task The_latest_intact_recovery_point_is_suggested_when_a_chain_is_damaged()
+    public async Task The_latest_intact_recovery_point_is_suggested_when_a_chain_is_damaged(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancellationToken);
+        using var backups = await TwoChainsAsync(target, layout, cancellationToken);
         foreach (var value in new[] { "4", "5" })
         {
             backups.Machine.Put("a", value);
             await backups.TakeNextAsync(cancellationToken);
         }
-        var parts = target
-            .Objects.Keys.Where(name => name.Contains("/parts/", StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal)
-            .ToList();
+        var parts = (await OldestFirstAsync(backups, cancellationToken)).ConvertAll(backup =>
+            BackupName.Locate(backup, 0).Name
+        );
         for (var damageMask = 1; damageMask < 1 << parts.Count; damageMask++)
         {
             var original = new Dictionary<string, byte[]>(target.Objects, StringComparer.Ordinal);

@@ -15,18 +15,21 @@ public sealed class HoleTests
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Damage_that_a_verification_finds_is_known_to_other_processes_until_it_is_repaired()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
+    public async Task Damage_that_a_verification_finds_is_known_to_other_processes_until_it_is_repaired(Layout layout)
     {
         var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
+        using var backups = new BackedUpMachine(target: target) { Layout = layout };
         List<Manifest> taken = [];
         for (var i = 0; i < 4; i++)
         {
             backups.Machine.Put("key");
             taken.Add(await backups.TakeNextAsync(Token));
         }
-        var part = BackupName.ForPart(BackedUpMachine.DirectoryPath, taken[2].Id, 0);
+        var part = BackupName.Locate(taken[2], 0).Name;
         target.Objects[part][^1] ^= 1;
         var reader = new BackupReader(target, null) { DamageCatalog = backups.Catalog };
         var verifier = new RestoreVerifier(new(target, null), reader, backups.Scratch, TimeProvider.System);
@@ -43,11 +46,13 @@ public sealed class HoleTests
         Assert.Null(ChainDamage.Find(content, taken[3].To, verification: null));
     }
 
-    [Fact]
-    public async Task An_inspection_finds_a_missing_part_without_writing()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Merged)]
+    public async Task An_inspection_finds_a_missing_part_without_writing(Layout layout)
     {
         var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
+        using var backups = new BackedUpMachine(target: target) { Layout = layout };
         var full = await backups.TakeFullAsync(Token);
         backups.Machine.Put("key");
         var lost = await backups.TakeNextAsync(Token);

@@ -40,13 +40,22 @@ public sealed partial class HostileLocationTests : IDisposable
     [InlineData("impossible size", """{"plainBytes":9223372036854775807}""")]
     [InlineData("maximum timestamp", """{"points":[{"revision":1,"time":"9999-12-31T23:59:59.9999999+00:00"}]}""")]
     [InlineData("lag", """{"points":[{"revision":1,"time":"2027-01-01T00:00:00Z","lagMs":9223372036854775807}]}""")]
+    [InlineData("index larger than its part", """{"indexBytes":2000000000}""")]
+    [InlineData("full backup in the log", """{"placement":"Slot"}""")]
+    [InlineData("unknown placement", """{"placement":7}""")]
     public async Task A_forged_manifest_is_reported_and_the_other_backups_can_still_be_restored(
         string description,
         string change
     )
     {
+        await ForgeAsync(Layout.Files, description, change);
+        await ForgeAsync(Layout.Log, description, change);
+    }
+
+    async Task ForgeAsync(Layout layout, string description, string change)
+    {
         var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
+        using var backups = new BackedUpMachine(target: target) { Layout = layout };
         backups.Machine.Put("a", "1");
         await backups.TakeFullAsync(Cancellation);
         var state = Path.Combine(directory.FullName, "state");
@@ -92,12 +101,16 @@ public sealed partial class HostileLocationTests : IDisposable
         var manifest = JsonNode.Parse(SignedJson.Read(content).Json)!.AsObject();
         manifest["version"] = InjectedText;
         manifest["format"] = 9;
-        target.Objects[prefix + name] = SignedJson.Write(manifest.ToJsonString(), key: null);
+        var misplaced = new MemoryTarget();
+        misplaced.Objects[prefix + name] = SignedJson.Write(manifest.ToJsonString(), key: null);
         manifest["keyId"] = InjectedText;
         target.Objects[name] = Encoding.UTF8.GetBytes(manifest.ToJsonString() + "\nhmac-sha256 00\n");
         foreach (var key in new[] { null, BackupKey.TryParse(KeyFiles.Symmetric.OwnerFile) })
         {
-            var read = await new BackupCatalog(target, key).ReadAsync("", Cancellation);
+            var read = CatalogContent.Combine([
+                await new BackupCatalog(target, key).ReadAsync("", Cancellation),
+                await new BackupCatalog(misplaced, key).ReadAsync("", Cancellation),
+            ]);
             Assert.Equal(2, read.Unusable.Count);
             Assert.All(read.Unusable, problem =>
             {
@@ -111,12 +124,11 @@ public sealed partial class HostileLocationTests : IDisposable
     public async Task An_oversized_manifest_is_not_read()
     {
         var target = new MemoryTarget();
-        var name = $"{BackedUpMachine.DirectoryPath}/backups/0-0-full-20261127T203400Z-1f2e3d4c.json";
+        var name = $"{BackedUpMachine.DirectoryPath}/backups/{0:d19}-{0:d19}-full-20261127T203400Z-1f2e3d4c.json";
         target.Objects[name] = new byte[ManifestValidator.MaxBytes + 1];
-        var operations = target.Operations;
         var read = await new BackupCatalog(target, null).ReadAsync("", Cancellation);
         Assert.Contains(name, Assert.Single(read.Unusable).Message, StringComparison.Ordinal);
-        Assert.Equal(1, target.Operations - operations);
+        Assert.Empty(target.Reads);
     }
 
     [Fact]

@@ -18,6 +18,16 @@ static class TestManifests
             Level = level,
         };
 
+    /// <summary>Returns a backup as feature level 2 stores it.</summary>
+    public static Manifest Streamed(Manifest backup, Placement placement = Placement.Catalog) =>
+        backup with
+        {
+            FeatureLevel = Protocol.FeatureLevels.StreamedBackups,
+            FromIndex = backup.IsFull ? null : (ulong)backup.From,
+            Placement = placement,
+            IndexBytes = 1,
+        };
+
     public static DateTimeOffset Time(double at) => Start.AddHours(at);
 
     static Manifest Of(BackupKind kind, long from, long to, double at, long compacted) =>

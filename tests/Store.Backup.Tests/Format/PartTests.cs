@@ -60,6 +60,16 @@ public sealed class PartTests
     }
 
     [Fact]
+    public void A_block_that_claims_a_large_content_does_not_allocate_it_each_time()
+    {
+        byte[] block = [.. "SCBP"u8, 1, 0, 0, 0, 1, 0, 0, 0];
+        Fail(block, null, "a", 1);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Fail(block, null, "a", 1);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+    }
+
+    [Fact]
     public void An_encrypted_part_decodes_only_if_it_is_intact_in_its_original_position_and_has_its_key()
     {
         var part = Encode(new byte[100], Key);

@@ -186,11 +186,13 @@ public sealed class PublicKeyTests : IDisposable
     /// <summary>
     /// A restarted agent cannot decrypt earlier backups, so it merges them by packing them together unchanged.
     /// </summary>
-    [Fact]
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
     [Tier2]
-    public async Task Incremental_backups_are_still_merged_after_the_agent_restarts()
+    public async Task Incremental_backups_are_still_merged_after_the_agent_restarts(Layout layout)
     {
-        using var backups = new BackedUpMachine(KeyFiles.Pair, new MemoryTarget());
+        using var backups = new BackedUpMachine(KeyFiles.Pair, new MemoryTarget()) { Layout = layout };
         backups.Machine.Put("a", "0");
         await backups.TakeFullAsync(Cancellation);
         for (var i = 1; i <= 3 * MergePolicy.RunLength; i++)

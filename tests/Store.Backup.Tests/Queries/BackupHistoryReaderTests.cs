@@ -3,6 +3,7 @@ using Store.Backup.Format;
 using Store.Backup.Queries;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
+using Store.State.Time;
 using Xunit;
 
 namespace Store.Backup.Tests;
@@ -26,8 +27,11 @@ public sealed class BackupHistoryReaderTests
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var random = new Random(seed);
-        using var backups = new BackedUpMachine(target: new MemoryTarget());
-        var (contents, changes) = await GenerateHistoryAsync(backups, random, cancellationToken);
+        using var backups = new BackedUpMachine(target: new MemoryTarget())
+        {
+            Layout = seed % 2 == 0 ? Layout.Files : Layout.Log,
+        };
+        var (contents, changes) = await GenerateHistoryAsync(backups, random, upgrade: seed * 100, cancellationToken);
         var (first, last) = (contents.Keys.Min(), contents.Keys.Max());
         Assert.True(backups.Machine.View.Compacted.Value > first + 20);
         var all = await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
@@ -44,6 +48,45 @@ public sealed class BackupHistoryReaderTests
             Assert.Equal((seed, since, until, between), (seed, since, until, await ChangesAsync(reader, since, until)));
         }
         Assert.Empty(Directory.EnumerateFileSystemEntries(backups.Scratch.DirectoryPath));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_changes_of_one_key_and_the_start_of_their_list_have_their_own_times(bool isMerged)
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        using var backups = new BackedUpMachine(target: new MemoryTarget());
+        var machine = backups.Machine;
+        await backups.TakeFullAsync(cancellationToken);
+        // Each even revision has a timestamp, so a backup that ends with an odd one lacks that of its last revision.
+        for (var revision = 2; revision <= 110; revision++)
+        {
+            machine.Put(revision is 30 or 63 ? From : "other");
+            if (revision % 2 == 0)
+                machine.Run(new ClockReading(WallMs: revision * 1_000).ToCommand());
+            if (revision % 3 == 0)
+                await backups.TakeNextAsync(cancellationToken);
+        }
+        if (isMerged)
+            await backups.MergeAsync(cancellationToken);
+        var all = await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
+        Assert.Equal(isMerged, all.Backups.Any(backup => backup.Level > 0));
+        var reader = new BackupHistoryReader(all, backups.Catalog, new(backups.Target, null), backups.Scratch);
+        var request = new ChangesRequest
+        {
+            Key = Machine.Text(From),
+            Since = new() { Revision = 11 },
+            Before = new() { Revision = 80 },
+            Limit = 10,
+        };
+
+        var responses = await reader.ChangesAsync(request, cancellationToken).ToListAsync(cancellationToken);
+
+        var changes = responses.SelectMany(response => response.Changes.Changes);
+        Assert.Equal([64_000, 30_000], changes.Select(change => change.TimeMs));
+        Assert.Equal((11, 12_000), (responses[^1].Changes.Since.Revision, responses[^1].Changes.Since.TimeMs));
+        Assert.Equal(72_000, (await ContentAsync(reader, 71, cancellationToken)).At.TimeMs);
     }
 
     [Fact]
@@ -77,18 +120,19 @@ public sealed class BackupHistoryReaderTests
     /// <summary>
     /// A key restore writes whatever values the reader returns, so the reader must never return a stale value.
     /// </summary>
-    [Fact]
-    public async Task A_damaged_manifest_causes_an_error_instead_of_an_older_value()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
+    public async Task A_damaged_manifest_causes_an_error_instead_of_an_older_value(Layout layout)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: target);
+        using var backups = new BackedUpMachine(target: target) { Layout = layout };
         backups.Machine.Put("b1", "old");
         await backups.TakeFullAsync(cancellationToken);
         backups.Machine.Put("b1", "new");
-        await backups.TakeNextAsync(cancellationToken);
-        target.Objects[target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).Last()] =
-            "damaged"u8.ToArray();
+        target.Objects[BackupName.ForManifest(await backups.TakeNextAsync(cancellationToken))] = "damaged"u8.ToArray();
         var all = await new BackupCatalog(target, null).ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
         var reader = new BackupHistoryReader(all, backups.Catalog, new(target, null), backups.Scratch);
         var request = new ContentRequest
@@ -109,7 +153,7 @@ public sealed class BackupHistoryReaderTests
     static async Task<(
         Dictionary<long, string> Contents,
         List<(long Revision, string Text)> Changes
-    )> GenerateHistoryAsync(BackedUpMachine backups, Random random, CancellationToken cancellationToken)
+    )> GenerateHistoryAsync(BackedUpMachine backups, Random random, int upgrade, CancellationToken cancellationToken)
     {
         var requests = new RandomRequests(random);
         var machine = backups.Machine;
@@ -117,6 +161,8 @@ public sealed class BackupHistoryReaderTests
         await backups.TakeFullAsync(cancellationToken);
         for (var step = 0; step < 400; step++)
         {
+            if (step == upgrade)
+                backups.Layout = Layout.Log;
             var before = machine.View.Revision.Value;
             if (random.Next(3) > 0)
                 machine.Run(new() { Put = requests.Put(withOptions: false) });

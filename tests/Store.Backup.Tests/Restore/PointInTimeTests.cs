@@ -13,6 +13,8 @@ namespace Store.Backup.Tests;
 [AlsoInSoak(Shard.Models)]
 public sealed class PointInTimeTests
 {
+    const int Steps = 600;
+
     public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 1, soakCount: 40)];
 
     [Theory]
@@ -22,13 +24,15 @@ public sealed class PointInTimeTests
         var cancellationToken = TestContext.Current.CancellationToken;
         var random = new Random(seed);
         var keys = new[] { null, KeyFiles.Symmetric, KeyFiles.Pair }[seed % 3];
+        var upgrade = new[] { 0, Steps / 2, Steps }[(seed % 3 + (seed - 1) / 3 % 3) % 3];
         using var backups = new BackedUpMachine(keys, seed == 1 ? null : new MemoryTarget())
         {
+            Layout = Layout.Files,
             // With a low limit, some merges rewrite the backups and other merges pack them unchanged.
             MaxRewriteBytes = seed % 4 < 2 ? MergePolicy.MaxRewriteBytes : 1 << random.Next(18, 22),
         };
         var history = new History(backups, random);
-        await history.GenerateAsync(steps: 600, cancellationToken);
+        await history.GenerateAsync(upgrade, cancellationToken);
         for (var i = 0; i < 25; i++)
         {
             var revision = random.NextInt64(2, history.Covered + 1);
@@ -94,10 +98,15 @@ public sealed class PointInTimeTests
 
         public bool IsRecoverable(long revision) => recoverable.Contains(revision);
 
-        public async Task GenerateAsync(int steps, CancellationToken cancellationToken)
+        /// <param name="upgrade">The step at which feature level 2 begins.</param>
+        public async Task GenerateAsync(int upgrade, CancellationToken cancellationToken)
         {
-            for (var step = 0; step < steps; step++)
+            for (var step = 0; step < Steps; step++)
             {
+                backups.Layout = step < upgrade ? Layout.Files : Layout.Log;
+                // A log moves to the catalog when it is old.
+                if (random.Next(250) == 0)
+                    backups.Advance(TimeSpan.FromHours(1));
                 Step();
                 states[backups.Machine.View.Revision.Value] = StateHash.Of(backups.Machine);
                 if (random.Next(5) == 0)

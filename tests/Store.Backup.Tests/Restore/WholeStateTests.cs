@@ -16,11 +16,13 @@ public sealed class WholeStateTests
     public static TheoryData<int> Histories => [.. Seeds.For(fixedCount: 3, newCount: 1, soakCount: 30)];
 
     [Theory]
-    [InlineData(MergePolicy.MaxRewriteBytes)]
-    [InlineData(0)]
-    public async Task A_merge_does_not_bring_a_later_user_into_a_point_in_time(long maxRewriteBytes)
+    [InlineData(Layout.Files, MergePolicy.MaxRewriteBytes)]
+    [InlineData(Layout.Files, 0)]
+    [InlineData(Layout.Log, MergePolicy.MaxRewriteBytes)]
+    [InlineData(Layout.Log, 0)]
+    public async Task A_merge_does_not_bring_a_later_user_into_a_point_in_time(Layout layout, long maxRewriteBytes)
     {
-        using var backups = Start(maxRewriteBytes);
+        using var backups = Start(layout, maxRewriteBytes);
         var (time, revision) = await AddAndReplaceUserAsync(backups);
         await MergeAsync(backups);
 
@@ -35,10 +37,13 @@ public sealed class WholeStateTests
         }
     }
 
-    [Fact]
-    public async Task A_revision_keeps_its_first_state_and_the_printed_flags_select_a_later_one()
+    [Theory]
+    [InlineData(Layout.Files)]
+    [InlineData(Layout.Log)]
+    [InlineData(Layout.Merged)]
+    public async Task A_revision_keeps_its_first_state_and_the_printed_flags_select_a_later_one(Layout layout)
     {
-        using var backups = Start();
+        using var backups = Start(layout);
         var first = await backups.TakeNextAsync(Token);
         AddUser(backups.Machine, "later");
         var second = await backups.TakeNextAsync(Token);
@@ -61,7 +66,7 @@ public sealed class WholeStateTests
         bool isExact
     )
     {
-        using var backups = Start(maxRewriteBytes);
+        using var backups = Start(Layout.Files, maxRewriteBytes);
         var (time, _) = await AddAndReplaceUserAsync(backups);
         await MergeAsync(backups);
         var merged = (await backups.Catalog.ReadAsync("", Token)).Backups.Single(backup => backup.Level == 1);
@@ -91,12 +96,15 @@ public sealed class WholeStateTests
     public async Task Every_point_restores_the_same_state_before_and_after_merges(int seed)
     {
         var random = new Random(seed);
-        using var backups = Start();
+        var upgrade = seed % 3 * 20;
+        using var backups = Start(upgrade == 0 ? Layout.Log : Layout.Files);
         List<Manifest> chain = [];
         List<(RecoveryTarget Target, string State)> expected = [];
         var previous = await backups.TakeFullAsync(Token);
         for (var i = 0; i < 40; i++)
         {
+            if (i == upgrade)
+                (backups.Layout, chain) = (Layout.Log, []);
             for (var step = random.Next(5); step > 0; step--)
                 Change(backups.Machine, random);
             var taken = await backups.TakeNextAsync(Token, withHash: false);
@@ -111,7 +119,13 @@ public sealed class WholeStateTests
             if (chain.Count < 2 || (random.Next(4) > 0 && i < 39))
                 continue;
             var start = random.Next(chain.Count - 1);
-            chain = [.. chain[..start], await backups.MergeAsync(new(chain[start..], random.Next(3) > 0), Token)];
+            // Readers skip the log up to the catalog's end, so only its oldest backups can move there.
+            var placement = taken.IsInLog && (start > 0 || random.Next(2) == 0) ? Placement.Log : Placement.Catalog;
+            var merged = await backups.MergeAsync(
+                new(chain[start..], random.Next(3) > 0) { Placement = placement },
+                Token
+            );
+            chain = taken.IsInLog && !merged.IsInLog ? [] : [.. chain[..start], merged];
         }
 
         foreach (var (target, state) in expected)
@@ -163,8 +177,13 @@ public sealed class WholeStateTests
         Assert.Equal([repeated], Retention.Expired(backups, policy));
     }
 
-    static BackedUpMachine Start(long maxRewriteBytes = MergePolicy.MaxRewriteBytes) =>
-        new(target: new MemoryTarget()) { Machine = TenantSteps.Start(), MaxRewriteBytes = maxRewriteBytes };
+    static BackedUpMachine Start(Layout layout, long maxRewriteBytes = MergePolicy.MaxRewriteBytes) =>
+        new(target: new MemoryTarget())
+        {
+            Machine = TenantSteps.Start(),
+            Layout = layout,
+            MaxRewriteBytes = maxRewriteBytes,
+        };
 
     /// <summary>Returns the point at which the user "app" and a key with a long lease exist.</summary>
     static async Task<(DateTimeOffset Time, long Revision)> AddAndReplaceUserAsync(BackedUpMachine backups)

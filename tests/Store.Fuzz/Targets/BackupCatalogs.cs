@@ -1,21 +1,34 @@
 using Store.Backup;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
-using Store.Backup.Targets;
 
 namespace Store.Fuzz;
 
 /// <summary>
 /// Fuzzes the backup catalog. Each record describes one object in the backup target and consists of a name, a line feed
 /// and a JSON document. A valid checksum is added to the document. If the name is empty, the manifest is stored under
-/// the name that matches its content.
+/// the name that matches its content. An object in the log also gets a part.
 /// </summary>
 sealed class BackupCatalogs : Parser
 {
+    const int PartBytes = 50;
+
     static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     public override IEnumerable<string> Tokens =>
-        ["null", "[]", "-1", "9223372036854775806", "2147483647", "9999", "/backups/", "/parts/", ".json"];
+        [
+            "null",
+            "[]",
+            "-1",
+            "9223372036854775806",
+            "2147483647",
+            "9999",
+            "/backups/",
+            "/parts/",
+            "/log/",
+            "-next",
+            ".json",
+        ];
 
     public override IEnumerable<byte[]> Seeds()
     {
@@ -28,16 +41,27 @@ sealed class BackupCatalogs : Parser
         yield return Records.Join(Stored("", full), Stored("", first), Stored("", second));
         yield return Records.Join(Stored(BackupName.ForManifest(full), full), Stored("", packed));
         yield return Utf8(BackupName.ForManifest(first));
+        var (slot, merged) = (
+            Streamed(first, Placement.Slot),
+            Streamed(Sample(10, 30), Placement.Log) with
+            {
+                Level = 1,
+            }
+        );
+        yield return Records.Join(Stored("", full), Stored("", slot), Stored("", Streamed(second, Placement.Log)));
+        yield return Records.Join(Stored("", full), Stored(BackupName.ForManifest(slot), slot), Stored("", merged));
     }
 
     public override void Run(byte[] input)
     {
-        using var location = new Location();
+        using var location = new MemoryLocation();
         foreach (var record in Records.Split(input))
         {
             var words = Text(record).Split('\n', 2);
             var content = words is [_, var json] ? SignedJson.Write(json, key: null) : null;
-            location.Objects[words[0].Length > 0 || content is null ? words[0] : NameOf(content)] = content;
+            var name = words[0].Length > 0 || content is null ? words[0] : NameOf(content);
+            location.Objects[name] =
+                content is null || LogName.Parse(name) is null ? content : [.. content, 0, .. new byte[PartBytes]];
         }
         var found = new BackupCatalog(location, key: null).ReadAsync("", default).GetAwaiter().GetResult();
         _ = Orphans.Find(location.ListAsync("", default).GetAwaiter().GetResult(), found);
@@ -59,6 +83,7 @@ sealed class BackupCatalogs : Parser
         _ = RecoveryWindow.FindAll(backups);
         _ = Retention.Expired(backups, RetentionPolicy.Default);
         _ = MergePolicy.Next(backups);
+        _ = LogMergePolicy.Next(backups, Start.AddDays(1), canDecrypt: _ => true);
         _ = backups.SelectMany(backup => backup.Contents.Select(backup.DataKey)).Count();
     }
 
@@ -80,7 +105,16 @@ sealed class BackupCatalogs : Parser
         return Utf8($"{name}\n{string.Concat(json.Split(' ', '\n'))}");
     }
 
-    static Manifest Sample(long from, long to) =>
+    static Manifest Streamed(Manifest incremental, Placement placement) =>
+        incremental with
+        {
+            FeatureLevel = Protocol.FeatureLevels.StreamedBackups,
+            FromIndex = (ulong)incremental.From,
+            Placement = placement,
+            IndexBytes = 1,
+        };
+
+    public static Manifest Sample(long from, long to) =>
         new()
         {
             FeatureLevel = Protocol.FeatureLevels.First,
@@ -97,44 +131,7 @@ sealed class BackupCatalogs : Parser
             RevisionChecksum = 1,
             Points = [new(to, Start.AddMinutes(to))],
             PlainBytes = 100,
-            Parts = [new(100, 50, new('0', 64))],
+            Parts = [new(100, PartBytes, new('0', 64))],
             Version = "1",
         };
-
-    sealed class Location : IBackupTarget
-    {
-        /// <summary>The objects by name. A <c>null</c> value represents an object that is listed but missing.</summary>
-        public Dictionary<string, byte[]?> Objects { get; } = new(StringComparer.Ordinal);
-
-        string IBackupTarget.Location => "memory";
-
-        public Task<IReadOnlyList<Backup.Targets.StoredObject>> ListAsync(
-            string prefix,
-            CancellationToken cancellationToken
-        )
-        {
-            var objects = Objects.Select(stored => new Backup.Targets.StoredObject(
-                stored.Key,
-                stored.Value?.Length ?? 0,
-                DateTimeOffset.UnixEpoch
-            ));
-            var listing = new ObjectListing("memory", root: "", new ListingQuery(Prefix: ""));
-            return Task.FromResult(
-                listing.Accept(new ListingPage<Backup.Targets.StoredObject>([.. objects], [], Next: null)).Entries
-            );
-        }
-
-        public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken) =>
-            Task.FromResult(Objects.GetValueOrDefault(name));
-
-        public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public Task DeleteAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
-
-        public void Dispose() { }
-    }
 }
