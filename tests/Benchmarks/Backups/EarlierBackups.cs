@@ -96,7 +96,6 @@ sealed class EarlierBackups
         {
             From = SteadyWrites.RevisionAt(from),
             FromIndex = SteadyWrites.IndexAt(from),
-            Compacted = SteadyWrites.RevisionAt(from),
             Level = 2,
             Points = [.. states.Select(second => PointAt(second) with { AppliedIndex = SteadyWrites.IndexAt(second) })],
         };
@@ -140,7 +139,7 @@ sealed class EarlierBackups
             MemberId = BackupName.FormatId(1),
             From = 0,
             To = SteadyWrites.RevisionAt(second),
-            Compacted = SteadyWrites.RevisionAt(second),
+            Compacted = EarlierContent.CompactedAt(second),
             AppliedIndex = SteadyWrites.IndexAt(second),
             // The agents compare only the last backup with their members.
             RevisionChecksum = lastChecksum,

@@ -18,31 +18,36 @@ sealed class EarlierContent(DateTimeOffset origin, int end)
     /// <summary>The rows that fill a block of a backup.</summary>
     const int BlockRows = 256;
 
+    /// <summary>The interval of compactions. Every full backup is taken at a multiple of it.</summary>
+    const int CompactionSeconds = 40;
+
     /// <summary>How far back a query for the most frequently changed key can read.</summary>
     const int RecentSeconds = 5 * 3600;
 
     readonly List<BackendBucket> empty = BucketsOfEmptyStore();
 
+    /// <summary>Returns the compacted revision at a time.</summary>
+    public static long CompactedAt(int second) => SteadyWrites.RevisionAt(second - second % CompactionSeconds);
+
     public DateTimeOffset TimeAt(int second) => origin.AddSeconds(second);
 
     /// <summary>Returns a full backup of a member that has just been compacted.</summary>
     public IEnumerable<BackendBucket> Full(List<SteadyWrites.Put> state, int second) =>
-        Buckets(Rows(state), Meta(second - 1, second, compacted: SteadyWrites.RevisionAt(second)));
+        Buckets(Rows(state), Meta(second - 1, second));
 
     /// <summary>Returns a merged backup that has a state at each of some times.</summary>
     public IEnumerable<BackendBucket> Merged(List<SteadyWrites.Put> puts, int from, IReadOnlyList<int> states)
     {
-        var compacted = SteadyWrites.RevisionAt(from);
         var links = states.Select(second =>
         {
-            var meta = Meta(second, second, compacted);
+            var meta = Meta(second, second);
             ChainLink link = new(
                 bucket => bucket == BackendKeys.Meta ? meta : [],
                 new(SteadyWrites.RevisionAt(second))
             );
             return (link, SteadyWrites.IndexAt(second), HasEarlierStates: false);
         });
-        return Buckets(Rows(puts), Meta(from, states[^1], compacted)).Append(EarlierStates.Record([.. links]));
+        return Buckets(Rows(puts), Meta(from, states[^1])).Append(EarlierStates.Record([.. links]));
     }
 
     /// <summary>Returns a state machine with the content of a full backup.</summary>
@@ -103,9 +108,9 @@ sealed class EarlierContent(DateTimeOffset origin, int end)
         );
 
     /// <summary>Returns the meta bucket at a time, with the timestamps after an earlier time.</summary>
-    List<BackendPair> Meta(int after, int second, long compacted)
+    List<BackendPair> Meta(int after, int second)
     {
-        var compaction = BackendKeys.Revision(new(new(compacted), 0));
+        var compaction = BackendKeys.Revision(new(new(CompactedAt(second)), 0));
         return EtcdBackend.Sorted([
             new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.GetBytes(SteadyWrites.IndexAt(second))),
             new(BackendKeys.FinishedCompact.ToArray(), compaction),
