@@ -35,6 +35,21 @@ public sealed class AgentStateTests
         Assert.Equal((At(2_000), isKept), (state.Status.RecoverableTo, state.Status.LastFailure is not null));
     }
 
+    [Fact]
+    public void The_status_follows_a_new_lineage_although_the_backups_are_the_same()
+    {
+        var (full, next) = (TestManifests.Full(to: 10), TestManifests.Incremental(from: 10, to: 20));
+        var content = new CatalogContent([full, next], []);
+        var lineage = new Lineage(next, Forks: []) { Checked = [full.History] };
+        state.Observe(MemberAt(next), content, lineage, At(1_000));
+        Assert.Equal(20, state.Status.RecoverableRevision);
+
+        var forked = lineage with { Forks = [new(full.History, Shared: full.Position, IsClone: false)] };
+        state.Observe(MemberAt(next), content, forked, At(1_000));
+
+        Assert.Equal(10, state.Status.RecoverableRevision);
+    }
+
     static DateTimeOffset At(int milliseconds) => TestManifests.Time(0).AddMilliseconds(milliseconds);
 
     static MemberStatus MemberAt(Manifest backup) =>
