@@ -33,10 +33,9 @@ static class PartCodec
     public const int MaxBlockBytes = 64 << 20;
 
     /// <summary>
-    /// The Zstandard compression level. It halves the size of typical Kubernetes data at 300 MB/s. Higher levels take
-    /// twice as long and save only a few percent more.
+    /// The Zstandard compression level. At level 3, compression takes most of the time of a full backup.
     /// </summary>
-    public const int Level = 3;
+    const int Level = 1;
 
     /// <summary>The number for which the index of a backup's content is encrypted.</summary>
     public const int IndexNumber = -1;

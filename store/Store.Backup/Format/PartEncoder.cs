@@ -9,9 +9,12 @@ namespace Store.Backup.Format;
 /// </summary>
 sealed class PartEncoder(DataKey? key, string backup) : IDisposable
 {
+    /// <summary>The Zstandard compression level, with which a part has the frame header of version 0.1.0.</summary>
+    const int Level = 3;
+
     const int OutputBytes = 64 << 10;
 
-    readonly ZstandardEncoder compressor = new(PartCodec.Level);
+    readonly ZstandardEncoder compressor = new(Level);
     readonly ArrayBufferWriter<byte> part = new();
 
     /// <summary>The number of content bytes in the current part.</summary>
