@@ -55,6 +55,7 @@ nav:
       - 6. Backup and restore:
           - Backups on Kubernetes: operator/docs/backup-and-restore.md
           - Backups on servers: store/docs/backup-and-restore.md
+          - Manage backups: store/docs/manage-backups.md
           - Backup targets: store/docs/backup-targets.md
       - 7. Upgrades:
           - Upgrades on Kubernetes: operator/docs/upgrades.md

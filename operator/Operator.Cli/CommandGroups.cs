@@ -12,7 +12,8 @@ static class CommandGroups
 {
     static readonly Option[] WaitFlags = [OperationProgress.Wait, OperationProgress.Timeout];
 
-    public static CommandGroup[] Create() => [Inspect(), Connect(), Operate(), BackUpAndRestore(), Other()];
+    public static CommandGroup[] Create() =>
+        [Inspect(), Connect(), Operate(), BackUpAndRestore(), ManageBackups(), Other()];
 
     static CommandGroup Inspect() =>
         new(
@@ -128,7 +129,7 @@ static class CommandGroups
                     "backup",
                     "Take a full backup now",
                     BackupCommands.CreateAsync,
-                    [Name, BackupCommands.Verify, .. WaitFlags]
+                    [Name, BackupCommands.Verify, .. WaitFlags, Output]
                 ),
                 Define(
                     "restore-cluster",
@@ -147,6 +148,43 @@ static class CommandGroups
                     "Delete retained volumes, such as those from before a restore",
                     ReleaseVolumesCommand.RunAsync,
                     [Name, ReleaseVolumesCommand.Claims, .. WaitFlags, Yes]
+                ),
+            ]
+        );
+
+    static CommandGroup ManageBackups() =>
+        new(
+            "Manage backups",
+            [
+                Define(
+                    "list-backups",
+                    "List all backups with their sizes, holds and verification results",
+                    AgentCommands.ListAsync,
+                    [Name, AgentCommands.Set, Member, Output]
+                ),
+                Define(
+                    "keep-backup",
+                    "Exempt a full backup from retention until the hold is released",
+                    AgentCommands.KeepAsync,
+                    [Name, AgentCommands.Backup, AgentCommands.Hold, Member, Output]
+                ),
+                Define(
+                    "release-backup",
+                    "Release a hold, so that its backup follows the retention policy",
+                    AgentCommands.ReleaseAsync,
+                    [Name, AgentCommands.Hold, AgentCommands.Set, Member, Output]
+                ),
+                Define(
+                    "verify-backups",
+                    "Read and check all backups, and record the result",
+                    AgentCommands.VerifyAsync,
+                    [Name, AgentCommands.Set, Member, Output]
+                ),
+                Define(
+                    "expire-backups",
+                    "Apply the retention policy now, or remove a former backup set",
+                    AgentCommands.ExpireAsync,
+                    [Name, AgentCommands.DryRun, AgentCommands.RemovedSet, Member, Yes, Output]
                 ),
             ]
         );

@@ -32,7 +32,6 @@ static class CommandTree
         ["log"] = "history",
         ["changes"] = "history",
         ["undelete"] = "restore",
-        ["backup"] = "agent",
         ["repair"] = "salvage",
         ["erase"] = "erase-history",
         ["finalize"] = "upgrade finalize",
@@ -87,7 +86,10 @@ static class CommandTree
     static (string Title, Command[] Commands)[] Groups() =>
         [
             ("Browse and undo changes", [.. HistoryCommands.Create(), ConsoleCommand.Create()]),
-            ("Back up and restore", [AgentCommand.Create(), BackupSetsCommand.Create(), SnapshotCommand.Create()]),
+            (
+                "Back up and restore",
+                [AgentCommand.Create(), BackupCommand.Create(), BackupSetsCommand.Create(), SnapshotCommand.Create()]
+            ),
             ("Manage a cluster", [TenantCommands.Create(), StandbyCommands.Create(), UpgradeCommands.Create()]),
             ("Migrate from etcd", [MigrateCommand.Create(), KubeadmCommand.Create()]),
             (

@@ -86,7 +86,7 @@ public sealed class VocabularyTests
 
     [Theory]
     [InlineData("WHEN", "--at", "--since", "--until")]
-    [InlineData("LOCATION", "--location")]
+    [InlineData("LOCATION", "--location", "--second-location")]
     [InlineData("PASSWORD", "--password")]
     public void A_kind_of_value_belongs_to_its_flags(string value, params string[] flags) =>
         Assert.Equal(
@@ -124,6 +124,7 @@ public sealed class VocabularyTests
             where words[0] == "store" && !LocalCommands.Contains(words[1])
             // A shadow's pod outlives the command, so both use kubeadm's certificates.
             where words is not [_, "kubeadm", "shadow", ..]
+            where words is not [_, "backup", "copy"]
             from flag in FixedMemberCommands.Contains(words[1]) ? SettingFlags : SettingFlags.Concat(EndpointFlags)
             where !page.Has(flag)
             select $"{page.Command} lacks {flag}"
@@ -140,6 +141,7 @@ public sealed class VocabularyTests
     [InlineData("store restore")]
     [InlineData("store revert")]
     [InlineData("store recover")]
+    [InlineData("store backup expire")]
     [InlineData("store tenant delete")]
     [InlineData("store tenant restore")]
     [InlineData("store tenant import")]

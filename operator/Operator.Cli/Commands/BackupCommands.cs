@@ -22,7 +22,16 @@ static class BackupCommands
             },
         };
         request.Metadata.GenerateName = $"{cluster.Name()}-";
-        await OperationProgress.FollowAsync(run, await run.Kubectl.CreateAsync(request), "created", now =>
+        var created = await run.Kubectl.CreateAsync(request);
+        if (!run.PrintsJson)
+            await OperationProgress.FollowAsync(run, created, "created", Check);
+        else if (run.Parsed.GetValue(OperationProgress.Wait))
+            Terminal.PrintJson(await OperationProgress.WaitUntilDoneAsync(run, created, Check));
+        else
+            Terminal.PrintJson(created);
+        Terminal.Note($"The backup is kept until you delete StoreBackup {created.Name()}.");
+
+        OperationProgress Check(StoreBackup now) =>
             now.Status switch
             {
                 { Phase: StoreBackupStatus.Failed } failed => throw new PluginException(
@@ -34,8 +43,7 @@ static class BackupCommands
                         + (request.Spec.Verify == true ? ". Restore verification passed" : "")
                 ),
                 var running => new(Done: false, running?.Message, running?.Conditions),
-            }
-        );
+            };
     }
 
     public static async Task ListAsync(Invocation run)
@@ -121,6 +129,6 @@ static class BackupCommands
     static string Period(DateTime? from, DateTime? until) =>
         $"{Terminal.FormatTime(from)}{(until is null ? "" : $" to {Terminal.FormatTime(until)}")}";
 
-    static string NotConfigured(StoreCluster cluster) =>
+    public static string NotConfigured(StoreCluster cluster) =>
         $"StoreCluster {cluster.Name()} has no backups configured; set spec.backup";
 }

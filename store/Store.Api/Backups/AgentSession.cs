@@ -43,6 +43,9 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
             using var stream = await StartAsync(query, timeout.Token);
             do
             {
+                // Administration takes as long as the location is large, but reports its progress.
+                if (query.QueryCase == AgentQuery.QueryOneofCase.Administer)
+                    timeout.CancelAfter(QueryTimeout);
                 yield return stream.Current.ResultCase == AgentResponse.ResultOneofCase.Error
                     ? throw (
                         HidesErrors

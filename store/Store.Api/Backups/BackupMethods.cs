@@ -19,6 +19,14 @@ public static class BackupMethods
             new Unary<RoleRequest>(BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
             new Unary<ClusterRequest>(backups.ClusterAsync, backupAccess, Traits) { Flow = FlowClass.Exempt },
             new Duplex<AgentResponse>(agents.ServeAsync, backupAccess, Traits),
+            new ServerStream<AdministerRequest>(
+                (request, call) => AdministrationRelay.RunAsync(agents, request, call),
+                RootOnly,
+                Traits | ManagesAuth
+            )
+            {
+                Subject = request => new(request) { IsDryRun = request.DryRun },
+            },
         ];
     }
 }

@@ -127,6 +127,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
                     ClusterId = identity.ClusterId,
                     Incarnation = node.View.Cluster.Incarnation,
                     Origin = OriginOf(node.View),
+                    FormerIncarnations = { node.View.Cluster.FormerIncarnations },
                     Recoveries = RecoveriesOf(node.View),
                     FeatureLevel = node.View.Cluster.FeatureLevel,
                 }

@@ -57,7 +57,7 @@ public sealed class BackupCreator(
         };
         using var copy = await member.CopyAsync(request, cancellationToken)
             ?? throw new BackupException(BackupFailure.Member, "the member rejected the request for a full snapshot");
-        var draft = CreateDraft(copy.Header, lineage) with { Sequence = sequence };
+        var draft = CreateDraft(copy.Header, lineage) with { Sequence = sequence, Ancestry = lineage.Ancestry };
         var previous = newest is not null && BackupComparison.ContinuesFrom(copy.Header, newest) ? newest : null;
         // The times before a fork or a gap belong to the previous history.
         var hasEarlierPoints = previous is not null && lineage.Forks.All(fork => fork.History != previous.History);

@@ -19,14 +19,15 @@ public sealed class BackupCatalog
     readonly DamagedParts damagedParts;
     readonly SetReader sets;
 
-    public BackupCatalog(IBackupTarget target, BackupKey? key)
+    /// <param name="usesIndex">Whether the <see cref="CatalogIndex"/> may stand in for the manifests.</param>
+    public BackupCatalog(IBackupTarget target, BackupKey? key, bool usesIndex = true)
     {
         (this.target, this.key) = (target, key);
         manifests = new(target, key);
         cache = new(manifests);
         index = new(target, key, cache);
         damagedParts = new(target);
-        sets = new(target, cache, index, damagedParts);
+        sets = new(target, cache, usesIndex ? index : null, damagedParts);
     }
 
     /// <summary>
@@ -55,13 +56,19 @@ public sealed class BackupCatalog
     /// <summary>
     /// Like <see cref="ReadAsync(string, CancellationToken)"/> for all clusters, and also checks that all parts exist.
     /// </summary>
-    public async Task<CatalogContent> InspectAsync(CancellationToken cancellationToken)
+    public Task<CatalogContent> InspectAsync(CancellationToken cancellationToken) =>
+        InspectAsync("", cancellationToken);
+
+    /// <summary>
+    /// Reads the backups again if they look damaged, because a listing that overlaps with a merge can lack some.
+    /// </summary>
+    internal async Task<CatalogContent> InspectAsync(string directory, CancellationToken cancellationToken)
     {
-        var content = await ReadAsync("", cancellationToken);
+        var content = await ReadAsync(directory, cancellationToken);
         var isComplete = true;
         foreach (var set in content.All.GroupBy(backup => backup.DirectoryPath))
             isComplete &= await damagedParts.FindIncompleteAsync(set.Key, set, cancellationToken) is [];
-        return isComplete ? content : await ReadAsync("", cancellationToken);
+        return isComplete && ChainGap.FindAll(content) is [] ? content : await ReadAsync(directory, cancellationToken);
     }
 
     /// <summary>Replaces the abridged manifests around a recovery target with the whole ones.</summary>
@@ -158,6 +165,30 @@ public sealed class BackupCatalog
                 .Select(number => BackupName.Locate(manifest, number).Name),
             cancellationToken
         );
+    }
+
+    /// <summary>Removes all objects of a set, beginning with the manifests that no other one depends on.</summary>
+    /// <param name="advanced">Receives the number of bytes that have been removed.</param>
+    internal async Task RemoveAllAsync(
+        IReadOnlyList<StoredObject> objects,
+        Action<long> advanced,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var stage in objects.GroupBy(stored => StageOf(stored.Name)).OrderBy(stage => stage.Key))
+        foreach (var batch in stage.OrderByDescending(stored => stored.Name, StringComparer.Ordinal).Chunk(64))
+        {
+            await DeleteAsync(batch.Select(stored => stored.Name), cancellationToken);
+            advanced(batch.Sum(stored => stored.Bytes));
+        }
+
+        static int StageOf(string name) =>
+            name switch
+            {
+                _ when LogName.Parse(name) is not null => 0,
+                _ when BackupName.IsManifest(name) => 1,
+                _ => 2,
+            };
     }
 
     /// <summary>Keeps a full backup, whatever the retention policy, until the hold is released.</summary>

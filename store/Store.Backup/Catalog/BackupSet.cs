@@ -35,6 +35,27 @@ public sealed record BackupSet(CatalogContent Content)
     /// <inheritdoc cref="Manifest.ClusterName"/>
     public string? ClusterName => Backups.MaxBy(backup => (backup.Sequence, backup.AppliedIndex))!.ClusterName;
 
+    /// <inheritdoc cref="Manifest.Ancestry"/>
+    public Ancestry? Ancestry =>
+        Backups.Where(backup => backup.Ancestry is not null).MaxBy(backup => backup.Sequence)?.Ancestry;
+
+    /// <summary>The earliest sign of the incarnation, which may precede the backups that remain.</summary>
+    public DateTimeOffset Began =>
+        Backups
+            .SelectMany(backup => new[] { backup.Points[0].Time, BackupName.TimeOf(backup.History) })
+            .Append(Ancestry?.Restore?.Time)
+            .Min()!
+            .Value;
+
+    /// <summary>The time of the last backup.</summary>
+    public DateTimeOffset Ended => Content.All.Max(backup => backup.Time);
+
+    public bool DescendsFrom(string incarnation) => Ancestry?.Incarnations.Contains(incarnation) is true;
+
+    /// <summary>Returns whether a recovery window contains a time.</summary>
+    public bool Covers(DateTimeOffset time, DateTimeOffset now) =>
+        Windows(now).Any(window => window.From <= time && time <= window.Until);
+
     /// <summary>The latest revision that can be restored, or <c>null</c> if the set has no full backup.</summary>
     public long? Revision => RecoveryPlan.Newest(Backups)?.Until;
 

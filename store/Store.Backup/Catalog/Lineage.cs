@@ -18,6 +18,9 @@ public sealed record Lineage(Manifest? End, IReadOnlyList<Fork> Forks)
     /// <summary>See <see cref="Manifest.Recovery"/>.</summary>
     public string? Recovery { get; init; }
 
+    /// <summary>See <see cref="Manifest.Ancestry"/>.</summary>
+    public Ancestry? Ancestry { get; init; }
+
     /// <summary>
     /// Whether there is a clone that no manifest records yet. Until one does, a restore takes the clone for the
     /// cluster's successor.

@@ -29,6 +29,7 @@ static class Orphans
         // Only its manifest tells which parts belong to a backup in the log.
         var keepsParts = objects.Any(stored => IsKeptInLog(stored.Name) && !readable.Contains(stored.Name));
         var index = CatalogIndex.Newest(objects)?.Name;
+        var check = objects.Select(stored => stored.Name).Where(BackupName.IsCheck).Max(StringComparer.Ordinal);
         return
         [
             .. objects.OrderBy(stored => stored.Modified).Select(stored => stored.Name).Where(name => !IsKept(name)),
@@ -38,6 +39,7 @@ static class Orphans
             BackupName.IsManifest(name)
             || BackupName.IsVerification(name)
             || name == index
+            || name == check
             || name == LogName.ProbeOf(BackupName.DirectoryOfObject(name))
             || IsKeptInLog(BackupName.ParseDamage(name)?.Manifest ?? name)
             || (BackupName.IdOf(name) is { } id && (keepsParts || ids.Contains(id)));

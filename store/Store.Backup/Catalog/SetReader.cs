@@ -8,7 +8,7 @@ namespace Store.Backup.Catalog;
 /// Reads the backups in one cluster's directory. It lists the manifests, and then the log of each history from where
 /// they end. Neither listing passes the objects and delete markers of the backups that were merged out of the log.
 /// </summary>
-sealed class SetReader(IBackupTarget target, ManifestCache cache, CatalogIndex index, DamagedParts damagedParts)
+sealed class SetReader(IBackupTarget target, ManifestCache cache, CatalogIndex? index, DamagedParts damagedParts)
 {
     const int MaxListings = 5;
 
@@ -28,7 +28,8 @@ sealed class SetReader(IBackupTarget target, ManifestCache cache, CatalogIndex i
         {
             var listing = await target.ListAsync(BackupName.ManifestsOf(directory), cancellationToken);
             cache.Retain(BackupName.ManifestsOf(directory), listing);
-            await index.LoadAsync(listing, cancellationToken);
+            if (index is not null)
+                await index.LoadAsync(listing, cancellationToken);
             var found = await ReadAsync(
                 listing.Where(stored => BackupName.IsManifest(stored.Name)),
                 listing,

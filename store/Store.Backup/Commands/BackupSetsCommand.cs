@@ -65,6 +65,8 @@ public static class BackupSetsCommand
             );
         foreach (var problem in content.UnusableSummary)
             await Console.Error.WriteLineAsync($"unusable: {problem}");
+        foreach (var gap in ChainGap.FindAll(content).Take(CatalogContent.MaxReportedProblems))
+            await Console.Error.WriteLineAsync($"stranded: {gap.Message}");
     }
 
     static IEnumerable<string[]> Rows(BackupSet set, BackupKey? key) =>
@@ -101,6 +103,7 @@ public static class BackupSetsCommand
             ["windows"] = new JsonArray([.. set.Windows(DateTimeOffset.UtcNow).Select(Json)]),
             ["holes"] = new JsonArray([.. RecoveryHole.FindAll(set.Windows(DateTimeOffset.UtcNow)).Select(Json)]),
             ["incarnation"] = set.Incarnation,
+            ["problems"] = new JsonArray([.. ChainGap.ProblemsOf(set.Content, set.Backups[0].DirectoryPath)]),
         };
 
     static JsonObject Json(RecoveryWindow window) =>

@@ -28,12 +28,14 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         Cluster = Value(
             "--backup-set",
             "ID",
-            "Backup set to restore if the location has backups of several clusters or clones. Requires --location."
+            "Backup set to restore if the location has several. A time in --at selects among the sets of one cluster."
+                + " Requires --location."
         ),
         ClusterName = Value(
             "--cluster-name",
             "NAME",
-            "Restore the latest backup set whose agents had this --cluster-name. Requires --location."
+            "Restore the latest backup set whose agents had this --cluster-name, or the one that has the time in --at."
+                + " Requires --location."
         ),
         Existing = Value(
             "--existing-backups",
@@ -191,7 +193,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         new(opened, key)
         {
             Advanced = new ProgressLine(
-                parsed.InvocationConfiguration.Error,
+                parsed.InvocationConfiguration.Error.WriteLine,
                 "read",
                 plan.Chain.Sum(backup => backup.StoredBytes)
             ).Advance,
@@ -222,7 +224,8 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             throw new BackupException(
                 BackupFailure.NotRecoverable,
                 $"{opened.Location}: the backups were deleted or overwritten, but older versions exist; read them with"
-                    + $" --location-as-of {time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}"
+                    + $" --location-as-of {time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'}, or use another location"
+                    + " for a new cluster"
             );
     }
 

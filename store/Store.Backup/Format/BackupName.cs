@@ -10,6 +10,7 @@ namespace Store.Backup.Format;
 ///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json
 ///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json.damaged-00000
 ///     backups/0000000000000000100-0000000000000000000-full-20261127T200000Z-5a6b7c8d.json.hold-before-upgrade.keep
+///     backups/checked-20261127T203400Z-7c6d5e4f
 ///     backups/index-20261127T203400Z-9e8f7a6b
 ///     backups/running-20261127T203400Z-3c4d5e6f-8e9e05c52164694d
 ///     log/...                                    see LogName
@@ -30,6 +31,7 @@ static partial class BackupName
         HoldEnd = ".keep",
         Index = "index-",
         Claim = "running-",
+        Check = "checked-",
         VerificationFile = "/verification.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
@@ -103,6 +105,12 @@ static partial class BackupName
 
     public static bool IsIndex(string name) =>
         name.Split(Manifests + Index) is [_, var id] && ManifestValidator.IsBackupId(id);
+
+    /// <summary>Returns the name of the result of <c>store backup verify</c>. A later name supersedes it.</summary>
+    public static string ForCheck(string directory, string id) => $"{directory}{Manifests}{Check}{id}";
+
+    public static bool IsCheck(string name) =>
+        name.Split(Manifests + Check) is [_, var id] && ManifestValidator.IsBackupId(id);
 
     /// <summary>Returns the name of an object that shows that a member's agent is taking a full backup.</summary>
     public static string ForClaim(string directory, string id, string memberId) =>

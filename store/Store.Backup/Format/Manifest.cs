@@ -90,6 +90,14 @@ public sealed record BackupContent(string Id, long To, int FirstPart, int PartCo
 /// </param>
 public sealed record Fork(string History, Position Shared, bool IsClone);
 
+/// <summary>The restores from which an incarnation descends.</summary>
+/// <param name="Incarnations">The former incarnations, newest first.</param>
+/// <param name="Restore">The restore from the first of them, or <c>null</c> if the member does not know it.</param>
+public sealed record Ancestry(ImmutableArray<string> Incarnations, RestorePoint? Restore);
+
+/// <summary>See <see cref="Protocol.Backup.RestoreOrigin"/>.</summary>
+public sealed record RestorePoint(long SharedRevision, long FirstRevision, DateTimeOffset Time);
+
 /// <summary>A data key that is encrypted with an RSA public key.</summary>
 /// <param name="Recipient">The <see cref="RsaKey.Id"/> of the private key that decrypts the data key.</param>
 /// <param name="Bytes">The data key, encrypted with RSA-OAEP and SHA-256.</param>
@@ -118,6 +126,9 @@ public sealed record Manifest
 
     /// <summary>The agent's --cluster-name, if any. Unlike the IDs, it does not change in a restore.</summary>
     public string? ClusterName { get; init; }
+
+    /// <summary>Set in the full backups of a restored cluster, except by version 0.1.0.</summary>
+    public Ancestry? Ancestry { get; init; }
 
     public required string MemberId { get; init; }
 

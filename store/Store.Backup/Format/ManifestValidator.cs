@@ -35,6 +35,7 @@ static partial class ManifestValidator
         && manifest
             is { From: >= 0, To: >= 0 and < long.MaxValue, Sequence: >= 0 and < long.MaxValue, Parts.IsDefault: false }
         && manifest.Points.All(IsValidPoint)
+        && (manifest.Ancestry?.Incarnations is not { } former || (!former.IsDefaultOrEmpty && former.All(IsHexId)))
         && (manifest.Forks is not { } forks || (!forks.IsDefault && forks.All(fork => fork?.History is not null)))
         && manifest.Parts.All(part => IsValidPart(part, manifest.IsStreamed))
         && Enum.IsDefined(manifest.Placement)

@@ -26,6 +26,8 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
     /// <summary>How long nothing is deleted after a write-once policy has refused a deletion.</summary>
     static readonly TimeSpan LockedDelay = TimeSpan.FromHours(1);
 
+    static readonly TimeSpan FormerSetInterval = TimeSpan.FromHours(1);
+
     readonly long startTimestamp = time.GetTimestamp();
     readonly OrphanTracker orphans = new(options.GarbageGracePeriod, time);
 
@@ -34,6 +36,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
     TimeSpan nextInspection;
     TimeSpan nextCollection;
     TimeSpan nextDeletion;
+    TimeSpan nextFormerSets;
 
     TimeSpan Uptime => time.GetElapsedTime(startTimestamp);
 
@@ -68,7 +71,30 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
         }
         await DeleteAsync(() => DeleteMergedAsync(stopping));
         needsListing |= await InspectAsync(member, content, stopping);
+        if (member.Ancestry is not null && Uptime >= nextFormerSets && Uptime >= nextDeletion)
+        {
+            nextFormerSets = Uptime + FormerSetInterval;
+            await DeleteAsync(() => ExpireFormerSetsAsync(member, content, stopping));
+        }
         return new(removed, added, needsListing);
+    }
+
+    async Task ExpireFormerSetsAsync(MemberStatus member, CatalogContent content, CancellationToken stopping)
+    {
+        var retention = new FormerSetRetention(
+            ScopeOf(member.DirectoryPath, content).Content,
+            member.Ancestry,
+            options.Retention,
+            options.Schedule.FullInterval
+        );
+        var former = new FormerSets(services.Encryption, services.Catalog, retention);
+        var expired = await former.FindExpiredAsync(stopping);
+        foreach (var backup in expired)
+        {
+            await services.Catalog.RemoveAsync(backup, stopping);
+            AgentLog.Removed(logger, backup.Id, backup.To);
+        }
+        await former.RemoveLeftoversAsync(expired, time.GetUtcNow(), stopping);
     }
 
     async Task ExpireAsync(string directory, CancellationToken stopping)
@@ -106,6 +132,9 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
 
     MergeBatch? NextMerge(string directory, CatalogContent content)
     {
+        // A merge past a backup that will be readable again would hide it.
+        if (content.Unusable.Any(problem => problem.IsTemporarilyUnreadable))
+            return null;
         var done = merged.Select(each => each.Backup.Id).ToHashSet();
         var backups = ScopeOf(directory, content).Mergeable.Where(backup => !done.Contains(backup.Id)).ToList();
         return LogMergePolicy.Next(backups, time.GetUtcNow(), services.Reader.CanDecrypt)

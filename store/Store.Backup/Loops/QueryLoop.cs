@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Store.Backup.Catalog;
-using Store.Backup.Format;
 using Store.Backup.Monitoring;
 using Store.Backup.Queries;
 using Store.Client;
@@ -38,22 +37,31 @@ sealed class QueryLoop(
 
     async Task ServeAsync(MemberClient connection, CancellationToken stopping)
     {
+        List<Task> calls = [];
         while (!stopping.IsCancellationRequested)
         {
-            var wait = TimeSpan.Zero;
-            try
-            {
-                await connection.InvokeAsync(
-                    (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
-                    stopping
-                );
-            }
-            catch (Exception)
-            {
-                // The member is unreachable or has canceled the query. Backups must continue in any case.
-                wait = RetryInterval;
-            }
-            await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var detached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            calls.RemoveAll(call => call.IsCompleted);
+            calls.Add(CallAsync(connection, detached, stopping));
+            await Task.WhenAny(calls[^1], detached.Task);
+        }
+        await Task.WhenAll(calls);
+    }
+
+    /// <param name="detached">Completes if the query may take hours, so that another stream takes its place.</param>
+    async Task CallAsync(MemberClient connection, TaskCompletionSource detached, CancellationToken stopping)
+    {
+        try
+        {
+            await connection.InvokeAsync(
+                (channel, headers) => ServeOneAsync(new(channel), headers, detached, stopping),
+                stopping
+            );
+        }
+        catch (Exception)
+        {
+            // The member is unreachable or has canceled the query. Backups must continue in any case.
+            await Task.Delay(RetryInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -62,6 +70,7 @@ sealed class QueryLoop(
     async Task<bool> ServeOneAsync(
         Protocol.Backup.Backup.BackupClient member,
         Metadata headers,
+        TaskCompletionSource detached,
         CancellationToken stopping
     )
     {
@@ -69,7 +78,10 @@ sealed class QueryLoop(
         if (!await call.ResponseStream.MoveNext(stopping))
             return false;
         var query = call.ResponseStream.Current;
-        using var boost = LowPriority.Boost();
+        var isLong = query.QueryCase == AgentQuery.QueryOneofCase.Administer;
+        if (isLong)
+            detached.TrySetResult();
+        using var boost = isLong ? null : LowPriority.Boost();
         using var canceled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         // The member closes the call when it has received the full response or no longer needs it.
         var end = call
@@ -107,6 +119,15 @@ sealed class QueryLoop(
         CancellationToken cancellationToken
     )
     {
+        if (query.QueryCase == AgentQuery.QueryOneofCase.Administer)
+        {
+            await new AgentAdministration(options, services, state, time).RespondAsync(
+                query.Administer,
+                responses,
+                cancellationToken
+            );
+            return;
+        }
         if (query.QueryCase == AgentQuery.QueryOneofCase.Backups)
         {
             var status = state.Status;
@@ -120,14 +141,19 @@ sealed class QueryLoop(
 
         var member = await services.Member.StatusAsync(cancellationToken);
         var own = await services.Catalog.ReadAsync(member.DirectoryPath, cancellationToken);
+        var earlier = new EarlierSets(services.Catalog, member.Ancestry, options.ClusterName, Open, time);
         var history = new RestoredHistoryReader(
             Open(services.Lineages.In(member.DirectoryPath).Past(own)),
-            member.Origin,
-            () => OpenFormerAsync(member.Origin!, cancellationToken)
+            member.Ancestry?.Restore,
+            () => earlier.OpenFormerAsync(cancellationToken)
         );
         var pieces = query.QueryCase switch
         {
-            AgentQuery.QueryOneofCase.Content => history.ContentAsync(query.Content, cancellationToken),
+            AgentQuery.QueryOneofCase.Content => history.ContentAsync(
+                query.Content,
+                () => earlier.OpenAtAsync(query.Content.At, cancellationToken),
+                cancellationToken
+            ),
             AgentQuery.QueryOneofCase.Changes => history.ChangesAsync(query.Changes, cancellationToken),
             _ => throw new BackupException(BackupFailure.Misconfigured, "the backup agent does not support this query"),
         };
@@ -137,18 +163,4 @@ sealed class QueryLoop(
 
     BackupHistoryReader Open(CatalogContent content) =>
         new(content, services.Catalog, services.Reader, services.Scratch);
-
-    /// <summary>
-    /// A restore also changes the cluster ID, so the directory of the former backup set must be searched. Of several
-    /// clones, only one may have the restored revision.
-    /// </summary>
-    async Task<BackupHistoryReader?> OpenFormerAsync(RestoreOrigin origin, CancellationToken cancellationToken)
-    {
-        var all = await services.Catalog.ReadAsync("", cancellationToken);
-        var id = BackupName.FormatId(origin.Incarnation);
-        var sets = BackupSet
-            .FindAll(all)
-            .Where(set => set.Incarnation == id && (!set.HasClone || Open(set.Content).CanRead(origin.SharedRevision)));
-        return sets.ToList() is [var former] ? Open(former.Content) : null;
-    }
 }

@@ -76,7 +76,15 @@ sealed class LineageTracker(IMember member)
         foreach (var id in listed)
             seen[id] = false;
         listed.ExceptWith(lineage.Past(content).All.Select(backup => backup.Id));
-        result = new(status.DirectoryPath, lineage with { Recovery = status.Recovery }, listed);
+        result = new(
+            status.DirectoryPath,
+            lineage with
+            {
+                Recovery = status.Recovery,
+                Ancestry = status.Ancestry,
+            },
+            listed
+        );
 
         async Task<Relation> CompareAsync(Manifest backup)
         {

@@ -30,10 +30,21 @@ public sealed class LocalMember(MemberOptions options) : IMember
         return status with
         {
             Incarnation = incarnation,
-            Origin = cluster.Origin,
+            Ancestry = AncestryOf(cluster),
             Recoveries = cluster.Recoveries,
             FeatureLevel = cluster.FeatureLevel,
         };
+    }
+
+    /// <summary>A member of version 0.1.0 reports only its last restore.</summary>
+    static Ancestry? AncestryOf(Protocol.Backup.ClusterResponse cluster)
+    {
+        var origin = cluster.Origin;
+        var former = cluster.FormerIncarnations.DefaultIfEmpty(origin?.Incarnation ?? 0).ToList();
+        RestorePoint? restore = origin is null
+            ? null
+            : new(origin.SharedRevision, origin.FirstRevision, DateTimeOffset.FromUnixTimeMilliseconds(origin.TimeMs));
+        return former is [0] ? null : new([.. former.Select(BackupName.FormatId)], restore);
     }
 
     /// <remarks>Each member is queried at its first client URL.</remarks>

@@ -26,8 +26,8 @@ public readonly record struct MemberStatus(
     /// <inheritdoc cref="Manifest.IsStreamed"/>
     public bool IsStreamed => FeatureLevel >= Protocol.FeatureLevels.StreamedBackups;
 
-    /// <summary>The restore with which the incarnation began, or <c>null</c>.</summary>
-    public Protocol.Backup.RestoreOrigin? Origin { get; init; }
+    /// <summary>The restores that led to the incarnation, or <c>null</c> if there were none.</summary>
+    public Ancestry? Ancestry { get; init; }
 
     /// <summary>
     /// The cluster's recoveries with --force-new-cluster, or <c>null</c> if the member does not report them.

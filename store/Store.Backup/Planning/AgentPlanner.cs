@@ -44,6 +44,11 @@ sealed class AgentPlanner
 
     bool IsActive => memory.IsActive(seen.Rank);
 
+    bool HasDirectRequest =>
+        seen.Requests.Direct is { } request
+        && NextBackup.NewestFull(history.Backups) is { } newest
+        && !request.IsSatisfiedBy(newest);
+
     bool IsCleanupDue => IsActive && end is not null && !seen.IsCleanupRunning && seen.Uptime >= memory.NextCleanup;
 
     /// <summary>
@@ -143,7 +148,8 @@ sealed class AgentPlanner
             memory = memory with { WasDamaged = true };
             return new AgentStep.Wait();
         }
-        memory = memory with { HasTakenOver = seen.Rank > 0 };
+        if (!HasDirectRequest)
+            memory = memory with { HasTakenOver = seen.Rank > 0 };
         return new AgentStep.TakeFull(full);
     }
 
@@ -173,7 +179,8 @@ sealed class AgentPlanner
     bool MayTake(NextBackup.Full next) =>
         !(seen.Uptime - memory.Claim?.SeenAt < ClaimLifetime)
         && (
-            AgentRanking.ShouldTakeBackup(seen.Rank, seen.Uptime - memory.Due?.Since, next)
+            HasDirectRequest
+            || AgentRanking.ShouldTakeBackup(seen.Rank, seen.Uptime - memory.Due?.Since, next)
             || (IsActive && seen.Uptime - memory.FullDueSince >= AgentRanking.TakeoverDelay)
         );
 
@@ -197,7 +204,9 @@ sealed class AgentPlanner
             seen.Now,
             isFullInProgress: !isFullAllowed || seen.IsFullRunning || hasFullFailed,
             draft,
-            seen.Requests.Holds.Values.Append(seen.Requests.Full).OfType<FullBackupRequest>(),
+            seen.Requests.Holds.Values.Append(seen.Requests.Full)
+                .Append(seen.Requests.Direct)
+                .OfType<FullBackupRequest>(),
             seen.KeyId,
             isUrgent: seen.Lineage.HasUnrecordedClone || seen.Requests.State > end?.Position
         );

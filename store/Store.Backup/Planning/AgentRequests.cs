@@ -11,6 +11,9 @@ sealed record AgentRequests
     /// <summary>When a full backup was last requested, also by a repeated request.</summary>
     public DateTimeOffset? RequestedAt { get; init; }
 
+    /// <summary>A request that only this agent has received, so it takes the backup even if it is not active.</summary>
+    public FullBackupRequest? Direct { get; init; }
+
     /// <summary>The holds to create, each with the request for its backup.</summary>
     public ImmutableDictionary<string, FullBackupRequest> Holds { get; init; } = [];
 

@@ -1,25 +1,28 @@
 using System.Runtime.CompilerServices;
+using Store.Backup.Format;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 
 namespace Store.Backup.Queries;
 
-/// <summary>Continues the history of a restored cluster in the backup set from which it was restored.</summary>
+/// <summary>Continues the history of a restored cluster in the backup sets of its former incarnations.</summary>
 /// <param name="origin">The restore, or <c>null</c> if the cluster was not restored.</param>
 /// <param name="openFormer">Returns a reader of the former backup set, or <c>null</c> if the location lacks it.</param>
 sealed class RestoredHistoryReader(
     BackupHistoryReader own,
-    RestoreOrigin? origin,
-    Func<Task<BackupHistoryReader?>> openFormer
+    RestorePoint? origin,
+    Func<Task<RestoredHistoryReader?>> openFormer
 )
 {
-    /// <summary>The writes that the restore discarded are read from the former set too, to recover them.</summary>
+    /// <summary>The writes that a restore discarded are read from the earlier sets too, to recover them.</summary>
+    /// <param name="openEarlier">Returns a reader of the earlier set that has the point in time, if any.</param>
     public async IAsyncEnumerable<AgentResponse> ContentAsync(
         ContentRequest request,
+        Func<Task<BackupHistoryReader?>> openEarlier,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var reader = (IsBeforeRestore(request.At) ? await openFormer() : null) ?? own;
+        var reader = (IsBeforeRestore(request.At) ? await openEarlier() : null) ?? own;
         await foreach (var response in reader.ContentAsync(request, cancellationToken))
             yield return response;
     }
@@ -43,8 +46,8 @@ sealed class RestoredHistoryReader(
 
     async IAsyncEnumerable<AgentResponse> AcrossRestoreAsync(
         ChangesRequest request,
-        RestoreOrigin restore,
-        BackupHistoryReader former,
+        RestorePoint restore,
+        RestoredHistoryReader former,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
@@ -74,8 +77,10 @@ sealed class RestoredHistoryReader(
             yield return response;
     }
 
+    bool CanRead(long revision) => own.CanRead(revision);
+
     bool IsBeforeRestore(PointInTime point) =>
         point.PointCase == PointInTime.PointOneofCase.TimeMs
-            ? point.TimeMs < origin?.TimeMs
+            ? point.TimeMs < origin?.Time.ToUnixTimeMilliseconds()
             : point.Revision < origin?.FirstRevision;
 }

@@ -17,6 +17,9 @@ public sealed record BackupReader(IBackupTarget Target, BackupKey? Key)
     /// <summary>Receives the number of stored bytes that have been processed. It can be called concurrently.</summary>
     public Action<long> Advanced { get; init; } = static _ => { };
 
+    /// <summary>Whether to download and hash a whole part even if only a range of it is needed.</summary>
+    internal bool ReadsWholeParts { get; init; }
+
     /// <summary>The catalog that is informed of damaged parts, if this process may write to the target.</summary>
     internal BackupCatalog? DamageCatalog { get; init; }
 
@@ -129,7 +132,8 @@ public sealed record BackupReader(IBackupTarget Target, BackupKey? Key)
     {
         var (name, start) = BackupName.Locate(backup, number);
         if (
-            bytes < backup.Parts[number].StoredBytes / 2
+            !ReadsWholeParts
+            && bytes < backup.Parts[number].StoredBytes / 2
             && Cache?.Has(backup.Parts[number]) is not true
             && await Target.GetAsync(name, start + offset, bytes, cancellationToken) is { } range
             && range.Length == bytes

@@ -24,7 +24,24 @@ public static class RecoveryPlanner
     public static RecoveryPlan Find(CatalogContent content, string? cluster, RecoveryTarget target)
     {
         var sets = BackupSet.FindAll(content).Where(set => cluster is null || set.Matches(cluster)).ToList();
+        if (cluster is null && ChooseByTime(sets, target) is { } plan)
+            return plan;
         return sets is [] ? throw NotFound(content, cluster) : Choose(sets, isSelected: cluster is not null, target);
+    }
+
+    /// <summary>Returns <c>null</c> unless the target is a time, and the sets belong to one cluster.</summary>
+    static RecoveryPlan? ChooseByTime(List<BackupSet> sets, RecoveryTarget target)
+    {
+        if (
+            target is not RecoveryTarget.Time(var at)
+            || sets.DistinctBy(set => set.Incarnation).Count() < 2
+            || SetSelection.RelativesOf(sets[0], sets).Count < sets.Count
+        )
+            return null;
+        var selected = SetSelection.At(sets, at, TimeProvider.System.GetUtcNow());
+        // Outside the windows, an unusable backup of another set may be the right one.
+        var isInWindow = selected.Exists(set => set.Covers(at, TimeProvider.System.GetUtcNow()));
+        return Choose(selected, isSelected: isInWindow, target);
     }
 
     /// <summary>
@@ -88,7 +105,7 @@ public static class RecoveryPlanner
             : plan;
     }
 
-    /// <summary>Finds the plan for a recovery target in the latest backup set of a named cluster.</summary>
+    /// <summary>Finds the plan for a recovery target in a named cluster's latest set, or in that of a time.</summary>
     /// <exception cref="BackupException">No backup matches, or the order of the sets is in doubt.</exception>
     public static RecoveryPlan FindByName(CatalogContent content, string name, RecoveryTarget target)
     {
@@ -98,6 +115,8 @@ public static class RecoveryPlanner
                 BackupFailure.NotRecoverable,
                 $"no usable backup belongs to cluster {name}{DescribeUnusable(content)}"
             );
+        if (ChooseByTime(sets, target) is { } plan)
+            return plan;
         var clones = sets.FindAll(set => set.Incarnation == latest.Incarnation);
         // Every restore raises the revision. If the times disagree, a clock was wrong, two clusters share the name, or
         // an empty cluster was started in between.

@@ -8,7 +8,7 @@ using Store.Protocol;
 namespace Store.Cli.Invocations;
 
 /// <summary>Runs the action of a command that calls a member.</summary>
-static class ClientCommand
+public static class ClientCommand
 {
     /// <summary>Connects to a member and calls <paramref name="run"/>.</summary>
     /// <param name="explain">

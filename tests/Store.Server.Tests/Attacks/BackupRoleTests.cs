@@ -55,6 +55,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.history.HistoryService/Backups", new BackupsRequest(), true),
         ("storecluster.history.HistoryService/Health", new HealthRequest(), true),
         // All other calls are denied.
+        ("storecluster.backup.Backup/Administer", new AdministerRequest(), false),
         ("storecluster.history.HistoryService/Timeline", new TimelineRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Activity", new ActivityRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Usage", new UsageRequest { Key = Text("a") }, false),

@@ -133,7 +133,7 @@ static class IsolationCases
         .. Names("Auth", "AuthEnable AuthDisable UserAdd UserGet UserList UserDelete UserChangePassword"),
         .. Names("Auth", "UserGrantRole UserRevokeRole RoleAdd RoleGet RoleList RoleDelete"),
         .. Names("Auth", "RoleGrantPermission RoleRevokePermission"),
-        .. Names("Backup", "Copy Cluster ServeQueries"),
+        .. Names("Backup", "Copy Cluster ServeQueries Administer"),
         .. Names("TenantService", "Create Update Get List Delete Configure Restore Export Import"),
         .. Names(
             "ReplicationService",

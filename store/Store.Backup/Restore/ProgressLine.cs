@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Store.Backup.Scratch;
 
-namespace Store.Backup.Commands;
+namespace Store.Backup.Restore;
 
 /// <summary>Reports the progress of long work every few seconds, as lines that also suit a pod's log.</summary>
 /// <param name="verb">What has been done with the bytes, such as "read".</param>
-sealed class ProgressLine(TextWriter output, string verb, long totalBytes)
+sealed class ProgressLine(Action<string> writeLine, string verb, long totalBytes)
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -22,7 +22,7 @@ sealed class ProgressLine(TextWriter output, string verb, long totalBytes)
             if (Stopwatch.GetElapsedTime(reportedAt) < Interval)
                 return;
             reportedAt = Stopwatch.GetTimestamp();
-            output.WriteLine($"{verb} {ScratchSpace.MiB(doneBytes)} of {ScratchSpace.MiB(totalBytes)}");
+            writeLine($"{verb} {ScratchSpace.MiB(doneBytes)} of {ScratchSpace.MiB(totalBytes)}");
         }
     }
 }
