@@ -20,7 +20,7 @@ sealed class MemoryTarget : IBackupTarget
     /// <summary>The downloads so far.</summary>
     public ConcurrentQueue<(string Name, int Bytes)> Reads { get; } = [];
 
-    public string Location => "memory";
+    public string Location { get; init; } = "memory";
 
     public int Operations => operations;
 

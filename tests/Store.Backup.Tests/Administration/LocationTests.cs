@@ -55,6 +55,7 @@ public sealed class LocationTests
         await source.MergeAsync(new(backups[1..4], IsRewritten: true), Token);
         var copy = new MemoryTarget
         {
+            Location = "copy",
             BeforePut = _ =>
             {
                 foreach (var (name, content) in target.Objects)
