@@ -70,7 +70,7 @@ sealed class SimulatedBucket(TimeProvider time)
         return range;
     }
 
-    IReadOnlyList<StoredObject> List(string prefix, string after)
+    List<StoredObject> List(string prefix, string after)
     {
         var first = string.CompareOrdinal(after, prefix) > 0 ? after : prefix;
         var passed = names.GetViewBetween(first, prefix + char.MaxValue).Where(name => name != after).ToList();
@@ -157,7 +157,7 @@ sealed class SimulatedBucket(TimeProvider time)
             string prefix,
             string after,
             CancellationToken cancellationToken
-        ) => RunAsync("list " + prefix, () => bucket.List(prefix, after));
+        ) => RunAsync<IReadOnlyList<StoredObject>>("list " + prefix, () => bucket.List(prefix, after));
 
         public Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
             RunAsync("directories " + prefix, () => bucket.ListDirectories(prefix));

@@ -1,5 +1,4 @@
 using Store.Backup.Format;
-using Store.State.Time;
 
 namespace Store.Backup.Catalog;
 

@@ -195,18 +195,24 @@ public sealed class BackupCatalog
     internal Task HoldAsync(Manifest full, string name, CancellationToken cancellationToken) =>
         target.PutNewAsync(BackupName.ForHold(BackupName.ForManifest(full), name), "\n"u8.ToArray(), cancellationToken);
 
-    /// <summary>Removes the holds with a name in all backup sets, and returns their number.</summary>
-    internal async Task<int> ReleaseAsync(string name, CancellationToken cancellationToken)
+    /// <summary>Removes the holds with a name, but not those of other clusters that share the location.</summary>
+    /// <param name="incarnations">The cluster's current and former incarnations.</param>
+    /// <param name="clusterName">Selects its other sets too, such as that of a restore that was undone.</param>
+    internal async Task ReleaseAsync(
+        string name,
+        IEnumerable<string> incarnations,
+        string? clusterName,
+        CancellationToken cancellationToken
+    )
     {
-        List<string> markers = [];
-        foreach (var directory in await BackupSet.DirectoriesAsync(target, cancellationToken))
-            markers.AddRange(
-                (await target.ListAsync(BackupName.ManifestsOf(directory), cancellationToken))
-                    .Select(stored => stored.Name)
-                    .Where(marker => BackupName.ParseHold(marker)?.Hold == name)
-            );
+        var content = await ReadAsync("", cancellationToken);
+        var named = content.All.Where(backup => clusterName is not null && backup.ClusterName == clusterName);
+        var own = incarnations.Concat(named.Select(backup => backup.Incarnation)).ToHashSet();
+        var markers = content.Markers.Where(marker =>
+            BackupName.ParseHold(marker)?.Hold == name
+            && own.Contains(BackupName.DirectoryOfObject(marker).Split('-')[1])
+        );
         await DeleteAsync(markers, cancellationToken);
-        return markers.Count;
     }
 
     /// <summary>Replaces the <see cref="CatalogIndex"/> of a set if it is out of date.</summary>

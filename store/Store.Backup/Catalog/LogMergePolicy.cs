@@ -25,11 +25,22 @@ static class LogMergePolicy
 
     /// <summary>Returns the batch to merge, or <c>null</c> if there is nothing to merge.</summary>
     /// <param name="backups">The backups of one history.</param>
-    public static MergeBatch? Next(IEnumerable<Manifest> backups, DateTimeOffset now, Func<Manifest, bool> canDecrypt)
+    public static MergeBatch? Next(
+        IReadOnlyCollection<Manifest> backups,
+        DateTimeOffset now,
+        Func<Manifest, bool> canDecrypt
+    )
     {
+        // A backup without any change stays listed after its merge, until it has been deleted.
+        var moved = backups
+            .Where(backup => backup is { IsInLog: false, IsFull: false })
+            .Select(backup => (backup.Position, backup.Time))
+            .ToHashSet();
         List<Manifest> log =
         [
-            .. backups.Where(backup => backup.IsInLog).OrderBy(backup => (backup.Position, backup.Start, backup.Time)),
+            .. backups
+                .Where(backup => backup.IsInLog && !moved.Contains((backup.Position, backup.Time)))
+                .OrderBy(backup => (backup.Position, backup.Start, backup.Time)),
         ];
         if (log is [])
             return null;

@@ -133,7 +133,11 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
     MergeBatch? NextMerge(string directory, CatalogContent content)
     {
         // A merge past a backup that will be readable again would hide it.
-        if (content.Unusable.Any(problem => problem.IsTemporarilyUnreadable))
+        if (
+            content.Unusable.Any(problem =>
+                problem.IsTemporarilyUnreadable && LogName.Parse(problem.ManifestName ?? "") is not null
+            )
+        )
             return null;
         var done = merged.Select(each => each.Backup.Id).ToHashSet();
         var backups = ScopeOf(directory, content).Mergeable.Where(backup => !done.Contains(backup.Id)).ToList();

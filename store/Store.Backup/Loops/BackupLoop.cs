@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Store.Backup.Backups;
-using Store.Backup.Catalog;
 using Store.Backup.Format;
 using Store.Backup.Monitoring;
 using Store.Backup.Planning;
@@ -133,7 +132,8 @@ sealed class BackupLoop(
         {
             // A release that fails must not block the backups, and whoever has requested it repeats the request.
             state.Request(requests => requests with { Releases = requests.Releases.Remove(name) });
-            await services.Catalog.ReleaseAsync(name, stopping);
+            string[] incarnations = [seen.Member.Incarnation, .. seen.Member.Ancestry?.Incarnations ?? []];
+            await services.Catalog.ReleaseAsync(name, incarnations, options.ClusterName, stopping);
             observer.Forget();
         }
     }

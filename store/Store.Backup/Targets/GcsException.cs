@@ -49,10 +49,10 @@ sealed class GcsException(RequestFailure failure) : Exception(failure.Message)
         try
         {
             if (body.StartsWith('{'))
-                return JsonSerializer
-                    .Deserialize(body, GcsJson.Default.GcsErrorResponse)
-                    ?.Error?.Errors?.FirstOrDefault()
-                    ?.Reason;
+                return
+                    JsonSerializer.Deserialize(body, GcsJson.Default.GcsErrorResponse)?.Error?.Errors is [var first, ..]
+                    ? first?.Reason
+                    : null;
             using var reader = XmlReader.Create(new StringReader(body));
             return reader.ReadToFollowing("Code") ? reader.ReadElementContentAsString() : null;
         }

@@ -149,7 +149,7 @@ public sealed class HoldTests : IDisposable
         simulation.Table.Put(plural, item);
     }
 
-    void RunUntilGone(string plural) => RunUntil(() => !simulation.Table.List(plural).Any());
+    void RunUntilGone(string plural) => RunUntil(() => simulation.Table.List(plural).Count == 0);
 
     void RunUntil(Func<bool> reached) =>
         simulation.RunUntil(reached, TimeSpan.FromMinutes(2), () =>

@@ -5,11 +5,13 @@ using Xunit;
 
 namespace Store.Backup.Tests;
 
-public sealed class LocationTests
+public sealed class LocationTests : IDisposable
 {
     readonly MemoryTarget target = new();
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => target.Dispose();
 
     [Theory]
     [InlineData(false)]

@@ -6,7 +6,7 @@ using static Store.Backup.Tests.TestManifests;
 
 namespace Store.Backup.Tests;
 
-public sealed class CatalogIndexTests
+public sealed class CatalogIndexTests : IDisposable
 {
     const string Set = BackedUpMachine.DirectoryPath;
     const int Count = 40;
@@ -18,6 +18,8 @@ public sealed class CatalogIndexTests
     readonly MemoryTarget target = new();
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => target.Dispose();
 
     [Fact]
     public async Task A_new_process_reads_only_the_index_and_what_has_changed_since()

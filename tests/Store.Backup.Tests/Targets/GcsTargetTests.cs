@@ -1,4 +1,3 @@
-using Store.Backup.Targets;
 using Xunit;
 
 namespace Store.Backup.Tests;
