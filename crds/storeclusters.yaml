@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "5f0601feb8614bca"
+    storecluster.io/schema-hash: "1c621761bad90dfb"
 spec:
   group: storecluster.io
   names:
@@ -6514,7 +6514,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set, and SecondBackupReady if spec.backup.second is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -141,7 +141,7 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth"
-            + " is set, BackupReady if spec.backup is set, and SecondBackupReady if spec.backup.second is set."
+            + " is set, and BackupReady if spec.backup is set."
             + " Reconciling, Stalled, Degraded and UpdatePending are present only while True."
     )]
     [ListMap("type")]

@@ -539,18 +539,16 @@ groups:
       - alert: StoreSecondBackupStale
         # An agent that has never reached the second location has failures, but no recovery point.
         expr: >-
-          max by (namespace, cluster) (storeoperator_cluster_condition{type="SecondBackupReady",status="False"}) == 1
-          or ((min by (namespace, cluster) (store_backup_second_recoverable_age_seconds) > 300
+          min by (namespace, cluster) (store_backup_second_recoverable_age_seconds) > 300
           or (max by (namespace, cluster) (store_backup_second_failures_total) > 0
-          unless on (namespace, cluster) store_backup_second_recoverable_age_seconds))
-          unless on (namespace, cluster) storeoperator_cluster_condition{type="SecondBackupReady"})
+          unless on (namespace, cluster) store_backup_second_recoverable_age_seconds)
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: The second backup location of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is behind.
           description: >-
-            Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+            Recent writes are not recoverable from the second location. Check the BackupReady condition or the
             /status endpoint of the backup agents for the cause.
           runbook_url: operator/docs/runbooks.md#storesecondbackupstale
       - alert: StoreBackupScheduleStopped

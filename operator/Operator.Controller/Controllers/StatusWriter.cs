@@ -65,8 +65,6 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
             RecordEvents(cluster, tls);
         if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
             RecordEvents(cluster, backups);
-        if (Changed(cluster, status, ConditionTypes.SecondBackupReady) is { Status: not "Unknown" } second)
-            events.Record(cluster, Reasons.FromCondition(second), $"second location: {second.Message}");
         if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
             RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)

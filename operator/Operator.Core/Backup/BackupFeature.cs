@@ -16,12 +16,12 @@ sealed class BackupFeature : Feature
         Plan plan
     ) =>
         [
-            (ConditionTypes.BackupReady, BackupReadyCondition.Evaluate(diagnosis.View, diagnosis.InvalidSpec)),
             (
-                ConditionTypes.SecondBackupReady,
-                SecondLocation.ViewOf(diagnosis.View) is { } second
-                    ? BackupReadyCondition.Evaluate(second, diagnosis.InvalidSpec)
-                    : null
+                ConditionTypes.BackupReady,
+                SecondLocation.Qualify(
+                    BackupReadyCondition.Evaluate(diagnosis.View, diagnosis.InvalidSpec),
+                    diagnosis.View
+                )
             ),
         ];
 

@@ -19,6 +19,7 @@ public static class BackupReasons
         BackupLagging = Reason.Named(),
         BackupMissed = Reason.Named(),
         BackupNotDeleted = Reason.Named(),
+        SecondLocationFailing = Reason.Named(),
         BackupSkipped = Reason.Named();
 
     [ReasonInfo(ReasonClass.Recovering, Troubleshooting.Backups)]

@@ -28,6 +28,19 @@ static class SecondLocation
                 },
             };
 
+    /// <summary>
+    /// Adds a failure of the second location to BackupReady, which stays True while the first one works.
+    /// </summary>
+    public static ConditionValue? Qualify(ConditionValue? first, ClusterView view) =>
+        first is { Status: "True" }
+        && ViewOf(view) is { } second
+        && BackupReadyCondition.Evaluate(second, invalidSpec: null) is { Status: "False" } failure
+            ? ConditionValue.True(
+                BackupReasons.SecondLocationFailing,
+                $"the first location works; second location: {failure.Message}"
+            )
+            : first;
+
     /// <summary>Returns a text that ends with a slash, and that identifies a location and its server.</summary>
     public static string DirectoryOf(BackupTargetSpec target) =>
         $"{target.S3?.Endpoint ?? target.Gcs?.Endpoint ?? target.Azure?.Endpoint} {target.Azure?.Account}"

@@ -15,7 +15,6 @@ public static class ConditionTypes
     public const string AuthReady = "AuthReady";
     public const string CertificatesReady = "CertificatesReady";
     public const string BackupReady = "BackupReady";
-    public const string SecondBackupReady = "SecondBackupReady";
 }
 
 /// <summary>The status, reason and message of a condition.</summary>

@@ -89,11 +89,11 @@ public sealed class SecondLocationTests
             }
         );
         simulation.RunUntilBackedUp(Cluster);
-        var failing = simulation.Condition(Cluster, ConditionTypes.SecondBackupReady)!;
-        Assert.Equal(("False", "BackupTargetDenied"), (failing.Status, failing.Reason));
+        var failing = simulation.Condition(Cluster, ConditionTypes.BackupReady)!;
+        Assert.Equal(("True", "SecondLocationFailing"), (failing.Status, failing.Reason));
 
         simulation.Store.Backups.Buckets.Add("offsite");
-        RunUntil(() => simulation.HasCondition(Cluster, ConditionTypes.SecondBackupReady, "True"));
+        RunUntil(() => simulation.Condition(Cluster, ConditionTypes.BackupReady)!.Reason == "Recoverable");
         Assert.Equal("s3://offsite/", simulation.Cluster(Cluster).Status!.SecondBackup!.Location);
 
         simulation.Store.Backups.Buckets.Remove("backups");

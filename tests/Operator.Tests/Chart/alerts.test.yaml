@@ -450,8 +450,6 @@ tests:
         values: 1x30
       - series: store_backup_second_recoverable_age_seconds{namespace="shop",cluster="healthy",pod="a"}
         values: 2x30
-      - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="SecondBackupReady",status="False"}
-        values: 1x30
     alert_rule_test:
       - { alertname: StoreSecondBackupStale, eval_time: 9m, exp_alerts: [] }
       - alertname: StoreSecondBackupStale
@@ -461,21 +459,14 @@ tests:
             exp_annotations:
               summary: The second backup location of cluster shop/stale is behind.
               description: >-
-                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+                Recent writes are not recoverable from the second location. Check the BackupReady condition or the
                 /status endpoint of the backup agents for the cause.
               runbook_url: operator/docs/runbooks.md#storesecondbackupstale
           - exp_labels: { severity: warning, namespace: shop, cluster: unreached }
             exp_annotations:
               summary: The second backup location of cluster shop/unreached is behind.
               description: >-
-                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
-                /status endpoint of the backup agents for the cause.
-              runbook_url: operator/docs/runbooks.md#storesecondbackupstale
-          - exp_labels: { severity: warning, namespace: shop, cluster: orders }
-            exp_annotations:
-              summary: The second backup location of cluster shop/orders is behind.
-              description: >-
-                Recent writes are not recoverable from the second location. Check the SecondBackupReady condition or the
+                Recent writes are not recoverable from the second location. Check the BackupReady condition or the
                 /status endpoint of the backup agents for the cause.
               runbook_url: operator/docs/runbooks.md#storesecondbackupstale
   - name: a cluster without a full backup alerts after one hour

@@ -168,7 +168,7 @@ public sealed class ReplayTests
         batch.Put(Table.Meta, MetaKeys.Applied, new byte[] { 9, 0, 0 });
         engine.Write(batch);
         var error = Assert.Throws<StateFormatException>(() => StateMachine.Open(engine, new()));
-        Assert.Matches(@"\b9\b.*\b1\b", error.Message);
+        Assert.Matches($@"\b9\b.*\b{Protocol.FeatureLevels.Newest}\b", error.Message);
     }
 
     static List<Entry> CreateLog(int seed, int length)
