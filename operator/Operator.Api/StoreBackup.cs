@@ -37,7 +37,8 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     [Doc("Specification of the backup. All fields except 'keep' are immutable.")]
     [Cel(
-        "self.clusterRef == oldSelf.clusterRef && self.timeoutSeconds == oldSelf.timeoutSeconds"
+        "self.clusterRef == oldSelf.clusterRef && has(self.timeoutSeconds) == has(oldSelf.timeoutSeconds)"
+            + " && (!has(self.timeoutSeconds) || self.timeoutSeconds == oldSelf.timeoutSeconds)"
             + " && has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)",
         "a StoreBackup is immutable, except for 'keep'; create a new one"
     )]

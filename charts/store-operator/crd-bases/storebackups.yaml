@@ -97,7 +97,7 @@ spec:
                 - clusterRef
               description: Specification of the backup. All fields except 'keep' are immutable.
               x-kubernetes-validations:
-                - rule: "self.clusterRef == oldSelf.clusterRef && self.timeoutSeconds == oldSelf.timeoutSeconds && has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)"
+                - rule: "self.clusterRef == oldSelf.clusterRef && has(self.timeoutSeconds) == has(oldSelf.timeoutSeconds) && (!has(self.timeoutSeconds) || self.timeoutSeconds == oldSelf.timeoutSeconds) && has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)"
                   message: a StoreBackup is immutable, except for 'keep'; create a new one
                 - rule: "!has(oldSelf.keep) || oldSelf.keep || (has(self.keep) && !self.keep)"
                   message: a released backup cannot be kept again; create a new StoreBackup

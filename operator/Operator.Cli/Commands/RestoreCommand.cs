@@ -42,7 +42,7 @@ static class RestoreCommand
     static readonly Option<RecoveryPoint> LocationAsOf = new("--location-as-of")
     {
         Description = "Read a bucket with versioning as it was at this time or age, before its backups were deleted",
-        HelpName = "WHEN",
+        HelpName = "TIME",
         CustomParser = RecoveryPoint.ParseTime,
     };
 

@@ -70,7 +70,9 @@ sealed class LocationCopier(IBackupTarget source, Func<IBackupTarget> openDestin
     {
         using var guarded = new EncryptionGuard(openDestination(), set.IsEncrypted, allowsUnencrypted: true);
         var directory = set.Directory;
-        var done = (await guarded.ListAsync(directory + "/", cancellationToken)).Select(KeyOf).ToHashSet();
+        var existing = await guarded.ListAsync(directory + "/", cancellationToken);
+        var damaged = existing.SelectMany(stored => MarkedBy(stored.Name)).ToHashSet();
+        var done = existing.Where(stored => !damaged.Contains(stored.Name)).Select(KeyOf).ToHashSet();
         var manifests = await MissingManifestsAsync();
         for (var pass = 0; pass < MaxPasses; pass++)
         {
@@ -107,6 +109,12 @@ sealed class LocationCopier(IBackupTarget source, Func<IBackupTarget> openDestin
         List<StoredObject> Missing(IEnumerable<StoredObject> listing) =>
             [.. listing.Where(stored => !done.Contains(KeyOf(stored)))];
     }
+
+    /// <summary>Returns the objects that a damage marker may mean, so that they are copied again.</summary>
+    static IEnumerable<string> MarkedBy(string marker) =>
+        BackupName.ParseDamage(marker) is not var (manifest, part) ? []
+        : BackupName.IdOf(manifest) is { } id ? [BackupName.ForPart(BackupName.DirectoryOfObject(manifest), id, part)]
+        : [manifest];
 
     static (string Name, long Bytes) KeyOf(StoredObject stored) => (stored.Name, stored.Bytes);
 

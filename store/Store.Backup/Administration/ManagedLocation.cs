@@ -2,6 +2,7 @@ using Store.Backup.Catalog;
 using Store.Backup.Encryption;
 using Store.Backup.Format;
 using Store.Backup.Members;
+using Store.Backup.Restore;
 using Store.Protocol.Backup;
 
 namespace Store.Backup.Administration;
@@ -48,6 +49,8 @@ sealed record ManagedLocation(EncryptionGuard Target, BackupKey? Key, TimeProvid
             };
         if (content.All.Any())
             return content;
+        if (!isLimited)
+            await HiddenVersions.RequireNoneAsync(Target, cancellationToken);
         throw content.Unusable is [var first, ..]
             ? new BackupException(first.Failure, $"no backup can be read: {first.Message}")
             : new BackupException(

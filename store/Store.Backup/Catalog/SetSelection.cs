@@ -29,8 +29,15 @@ static class SetSelection
         var isCertain = others.TrueForAll(other =>
             other.Began <= time ? other.Ended <= last.Began : time < last.Ended + RecoveryWindow.MinGap
         );
+        // A removed set that continued this one may have been running at the time.
+        isCertain &= time <= last.Ended || !others.Exists(other => DescendsThroughRemovedSet(other, last, sets));
         return isCertain ? own : sets;
     }
+
+    static bool DescendsThroughRemovedSet(BackupSet set, BackupSet ancestor, List<BackupSet> sets) =>
+        set.DescendsFrom(ancestor.Incarnation)
+        && set.Ancestry!.Incarnations.TakeWhile(incarnation => incarnation != ancestor.Incarnation)
+            .Any(between => !sets.Exists(known => known.Incarnation == between));
 
     static bool AreRelated(BackupSet one, BackupSet other) =>
         (one.ClusterName is { } name && name == other.ClusterName)

@@ -38,7 +38,7 @@ public static class AgentCommand
         ),
         SecondLocation = Value(
             "--second-location",
-            "URL",
+            "LOCATION",
             "Second backup target, which gets its own backups with the same key and retention. An outage of one"
                 + " location does not affect the other."
         ),

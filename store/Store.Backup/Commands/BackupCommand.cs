@@ -3,6 +3,7 @@ using Store.Backup.Administration;
 using Store.Cli.Connections;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
+using Store.Cli.Suggestions;
 using Store.Client;
 using Store.Protocol;
 using Store.Protocol.Backup;
@@ -146,7 +147,8 @@ public static class BackupCommand
     {
         var hold = parsed.GetValue(Keep) ?? $"manual-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
         await RunAsync(parsed, new() { Operation = BackupAdministration.Take, Hold = hold });
-        await parsed.InvocationConfiguration.Error.WriteLineAsync($"to release it, run: store backup release {hold}");
+        var release = SuggestedCommands.For(parsed).Cluster("backup", "release", hold);
+        await parsed.InvocationConfiguration.Error.WriteLineAsync($"to release it, run: {release}");
         return 0;
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Store.Backup.Catalog;
 using Store.Backup.Format;
+using Store.Backup.Restore;
 using Store.Cli.Invocations;
 using Store.Cli.Options;
 using Store.Cli.Output;
@@ -45,6 +46,8 @@ public static class BackupSetsCommand
         var key = parsed.GetValue(EncryptionKey) is { } file ? BackupKey.Read(file) : null;
         using var target = ObjectStoreOptions.Read(parsed, Location.Name, location).Open();
         var content = await new BackupCatalog(target, key).InspectAsync(CancellationToken.None);
+        if (content.Backups is [] && await HiddenVersions.AdviceAsync(target, CancellationToken.None) is { } advice)
+            await Console.Error.WriteLineAsync($"warning: {advice}");
         if (content is { Backups: [], Unusable: [var first, ..] })
             throw new BackupException(first.Failure, $"no backup can be read: {first.Message}");
         var sets = BackupSet.FindAll(content);

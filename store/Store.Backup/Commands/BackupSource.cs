@@ -118,7 +118,7 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
         if (exist && IsCheckOnly)
             throw new BackupException(BackupFailure.Misconfigured, $"{opened.Location} already contains backups");
         if (!exist)
-            await RequireNoHiddenBackupsAsync(opened);
+            await HiddenVersions.RequireNoneAsync(opened, CancellationToken.None);
         return !exist;
     }
 
@@ -208,25 +208,21 @@ sealed class BackupSource(ParseResult parsed, LocationOptions location, Recovery
             CancellationToken.None
         );
         if (content.Backups is [])
-            await RequireNoHiddenBackupsAsync(opened);
-        var plan = parsed.GetValue(ClusterName) is { } name
-            ? RecoveryPlanner.FindByName(content, name, target)
-            : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
-        return (plan, content);
-    }
-
-    /// <summary>
-    /// A location whose backups were deleted or overwritten must not pass for one that never had any.
-    /// </summary>
-    static async Task RequireNoHiddenBackupsAsync(IBackupTarget opened)
-    {
-        if (await opened.FindHiddenVersionAsync(CancellationToken.None) is { } time)
-            throw new BackupException(
-                BackupFailure.NotRecoverable,
-                $"{opened.Location}: the backups were deleted or overwritten, but older versions exist; read them with"
-                    + $" --location-as-of {time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'}, or use another location"
-                    + " for a new cluster"
-            );
+            await HiddenVersions.RequireNoneAsync(opened, CancellationToken.None);
+        try
+        {
+            var plan = parsed.GetValue(ClusterName) is { } name
+                ? RecoveryPlanner.FindByName(content, name, target)
+                : RecoveryPlanner.Find(content, parsed.GetValue(Cluster), target);
+            return (plan, content);
+        }
+        catch (BackupException e) when (target is not RecoveryTarget.Latest)
+        {
+            // Agents that have outlived an attack soon write new backups, which do not have the earlier points.
+            if (await HiddenVersions.AdviceAsync(opened, CancellationToken.None) is { } advice)
+                throw new BackupException(e.Failure, $"{e.Message}. Other {advice}", e);
+            throw;
+        }
     }
 
     /// <summary>

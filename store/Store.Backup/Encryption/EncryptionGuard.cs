@@ -80,6 +80,9 @@ sealed class EncryptionGuard(IBackupTarget target, bool hasKey, bool allowsUnenc
     public Task<IReadOnlyList<string>> ListDirectoriesAsync(string prefix, CancellationToken cancellationToken) =>
         target.ListDirectoriesAsync(prefix, cancellationToken);
 
+    public Task<DateTimeOffset?> FindHiddenVersionAsync(CancellationToken cancellationToken) =>
+        target.FindHiddenVersionAsync(cancellationToken);
+
     public void Dispose() => target.Dispose();
 
     Task AdmitAsync(string name, CancellationToken cancellationToken) =>

@@ -56,6 +56,9 @@ sealed class AgentAdministration(AgentOptions options, AgentServices services, A
                 FullInterval = options.Schedule.FullInterval,
                 Progress = line => lines.TryWrite(line),
             };
+            // The second location has its own backups, which its loop takes and releases in the background.
+            if (request.Operation == BackupAdministration.Release)
+                state.Second?.Release(request.Hold);
             return request.Operation == BackupAdministration.Take
                 ? await TakeAsync(location, member.DirectoryPath, request.Hold, cancellationToken)
                 : await LocationOperations.RunAsync(location, request, cancellationToken);
@@ -79,6 +82,7 @@ sealed class AgentAdministration(AgentOptions options, AgentServices services, A
             ?? throw new BackupException(BackupFailure.Member, "the member has not reported its revision");
         var full = NextBackup.NewestFull(services.Lineages.In(directory).Past(content).Backups);
         var previous = full?.Id;
+        state.RequestSecondFull(hold, time.GetUtcNow());
         // A backup that was already running lacks the latest writes.
         while (full is null || full.Id == previous || full.Position < new Position(head.Revision, head.AppliedIndex))
         {

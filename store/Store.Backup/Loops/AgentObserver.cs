@@ -20,6 +20,9 @@ sealed class AgentObserver(AgentServices services, AgentState state, TimeProvide
     (string Directory, CatalogContent Content)? known;
     (int? Value, TimeSpan Until) rank;
 
+    /// <summary>The directory in which the last listing has found a full backup.</summary>
+    string? directoryWithFull;
+
     /// <summary>Makes the next step a listing.</summary>
     public void Forget() => known = null;
 
@@ -41,6 +44,14 @@ sealed class AgentObserver(AgentServices services, AgentState state, TimeProvide
         var content = await services.Catalog.ReadAsync(directory, member.IsStreamed, newHistory, stopping);
         await services.PlaintextRetention.RequireNoCloneAsync(directory, content, stopping);
         log.Unusable(content.UnusableSummary);
+        var hasFull = content.All.Any(backup => backup.IsFull);
+        if (!hasFull && directoryWithFull == directory)
+        {
+            var lost = new BackupException(BackupFailure.Damaged, $"{services.Location}: the backups have disappeared");
+            state.RecordFailure(lost, time.GetUtcNow());
+            AgentLog.Unusable(logger, lost.Message);
+        }
+        directoryWithFull = hasFull ? directory : null;
         known = (directory, content);
     }
 

@@ -130,6 +130,15 @@ sealed class AgentState
         Second.Request(pending => pending.WithFull(request, hold));
     }
 
+    /// <summary>Lets this agent take and keep a full backup at the second location, even if it is not active.</summary>
+    public void RequestSecondFull(string hold, DateTimeOffset now)
+    {
+        if (Second is null)
+            return;
+        var request = AfterLatestSecond(now);
+        Second.Request(pending => pending.WithFull(request, hold) with { Direct = request, DirectHold = hold });
+    }
+
     public void Release(string hold)
     {
         Request(pending => pending.WithRelease(hold));
@@ -185,10 +194,15 @@ sealed class AgentState
                 return known;
             if (forwarded.Count == MaxForwardedRequests)
                 forwarded.Clear();
-            // An ID has only whole seconds, so the latest backup may have the current timestamp.
-            string?[] bounds = [BackupName.NewId(now, 0), Second!.Status.LastFull?.Id];
-            return forwarded[(after, hold)] = new(bounds.Max(StringComparer.Ordinal)!, now);
+            return forwarded[(after, hold)] = AfterLatestSecond(now);
         }
+    }
+
+    FullBackupRequest AfterLatestSecond(DateTimeOffset now)
+    {
+        // An ID has only whole seconds, so the latest backup may have the current timestamp.
+        string?[] bounds = [BackupName.NewId(now, 0), Second!.Status.LastFull?.Id];
+        return new(bounds.Max(StringComparer.Ordinal)!, now);
     }
 
     static BackupSummary? NewestIncremental(CatalogContent content) =>

@@ -118,9 +118,11 @@ sealed class AgentPlanner
             return new AgentStep.Release(released);
         if (IsProbeDue)
             return new AgentStep.Probe();
-        return IsActive && NextBackup.NewestFull(history.Backups) is { } newest
+        return NextBackup.NewestFull(history.Backups) is { } newest
             ? seen
-                .Requests.Holds.Where(hold => hold.Value.IsSatisfiedBy(newest))
+                .Requests.Holds.Where(hold =>
+                    (IsActive || hold.Key == seen.Requests.DirectHold) && hold.Value.IsSatisfiedBy(newest)
+                )
                 .Select(hold => new AgentStep.Hold(hold.Key, newest))
                 .FirstOrDefault()
             : null;

@@ -14,6 +14,9 @@ sealed record AgentRequests
     /// <summary>A request that only this agent has received, so it takes the backup even if it is not active.</summary>
     public FullBackupRequest? Direct { get; init; }
 
+    /// <summary>The hold of that request, which this agent creates even if it is not active.</summary>
+    public string? DirectHold { get; init; }
+
     /// <summary>The holds to create, each with the request for its backup.</summary>
     public ImmutableDictionary<string, FullBackupRequest> Holds { get; init; } = [];
 
@@ -51,7 +54,12 @@ sealed record AgentRequests
         {
             Holds = Holds.RemoveRange(
                 Holds
-                    .Where(hold => !isActive && newestFull is not null && hold.Value.IsSatisfiedBy(newestFull))
+                    .Where(hold =>
+                        !isActive
+                        && hold.Key != DirectHold
+                        && newestFull is not null
+                        && hold.Value.IsSatisfiedBy(newestFull)
+                    )
                     .Select(hold => hold.Key)
                     .Concat(holds)
             ),

@@ -34,7 +34,8 @@ sealed class EarlierSets(
         DateTimeOffset? at = point.HasTimeMs ? DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs) : null;
         var found = ancestors.OfType<BackupSet>().FirstOrDefault(Has)
             ?? (sets.Where(IsAbandoned).Where(Has).ToList() is [var only] ? only : null)
-            ?? ancestors.OfType<BackupSet>().FirstOrDefault(MayHave)
+            // A removed set may have been running soon after the last backup of the one before it.
+            ?? ancestors.TakeWhile(set => set is not null || at is null).OfType<BackupSet>().FirstOrDefault(MayHave)
             ?? ancestors[0];
         return found is null ? null : open(found.Content);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Xml.Linq;
 
 namespace Kubernetes.Tests;
 
@@ -58,16 +59,37 @@ sealed class ObjectServer : IAsyncDisposable
         using var probe = new UdpClient(node, 9);
         var url = await LocalS3.UrlAsync();
         var objects = new ObjectServer(url, ((IPEndPoint)probe.Client.LocalEndPoint!).Address);
-        string[] signature = ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "test:testsecret"];
-        string[] request = ["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", "PUT", $"{url}{objects.Bucket}"];
-        Shell.Run("curl", ["-sS", "--fail", .. signature, .. request]).Succeeded();
+        objects.Send("PUT", "");
         return objects;
+    }
+
+    public void EnableVersioning() =>
+        Send(
+            "PUT",
+            "?versioning=",
+            "--data-binary",
+            "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+        );
+
+    /// <summary>Deletes the objects under a prefix, which must be fewer than one page of a listing.</summary>
+    public void DeleteAll(string prefix)
+    {
+        var listing = XDocument.Parse(Send("GET", $"?prefix={prefix}"));
+        foreach (var key in listing.Descendants().Where(element => element.Name.LocalName == "Key"))
+            Send("DELETE", $"/{key.Value}");
     }
 
     public async ValueTask DisposeAsync()
     {
         listener.Stop();
         await accepting;
+    }
+
+    string Send(string method, string path, params string[] options)
+    {
+        string[] signature = ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "test:testsecret"];
+        string[] request = ["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", method, $"{server}{Bucket}{path}"];
+        return Shell.Run("curl", ["-sS", "--fail", .. signature, .. options, .. request]).Succeeded().Output;
     }
 
     async Task AcceptAsync()

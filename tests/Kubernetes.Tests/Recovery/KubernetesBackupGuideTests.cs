@@ -62,6 +62,36 @@ public sealed class KubernetesBackupGuideTests
     }
 
     [Fact]
+    public async Task Deleted_backups_are_restored_from_earlier_versions_and_from_the_second_location()
+    {
+        await using var cluster = await GuideCluster.PrepareAsync();
+        cluster.Bucket.EnableVersioning();
+        await cluster.CreateAsync(replicas: 1);
+        await cluster.RunAsync(
+            Backups.Find("orders-offsite"),
+            ("bucket: backups, prefix: orders", "prefix: shop"),
+            ("gcs:", $"s3:\n        endpoint: {cluster.Bucket.Endpoint}\n        pathStyle: true"),
+            ("bucket: offsite", $"bucket: {cluster.Bucket.Bucket}"),
+            ("orders-offsite", "orders-backup")
+        );
+        await UntilCoveredAsync(cluster, "secondBackup");
+
+        await cluster.Tenant.PutAsync("first");
+        await UntilCoveredAsync(cluster, "backup");
+        var time = await PassSecondAsync();
+        cluster.Bucket.DeleteAll("shop");
+        await cluster.Tenant.PutAsync("second");
+        await cluster.RunAsync(Backups.Find("--location-as-of"), ("2026-11-27T20:00:00Z", time));
+        Assert.Equal("first", await cluster.Tenant.GetAsync());
+
+        await cluster.Tenant.PutAsync("third");
+        await UntilCoveredAsync(cluster, "secondBackup");
+        cluster.Bucket.DeleteAll("shop");
+        await cluster.RunAsync(Backups.Find("--from-second"));
+        Assert.Equal("third", await cluster.Tenant.GetAsync());
+    }
+
+    [Fact]
     public async Task Undoing_a_restore_under_writers_loses_no_write_and_the_volumes_stay_until_released()
     {
         // A restored cluster starts above this revision. Its own writes are discarded by the undo.
@@ -134,6 +164,18 @@ public sealed class KubernetesBackupGuideTests
                         text.Replace(each.Example, each.Value, StringComparison.Ordinal)
                     )
             );
+    }
+
+    /// <summary>Waits until the location that the status field describes has the writes so far.</summary>
+    static async Task UntilCoveredAsync(GuideCluster cluster, string field)
+    {
+        var now = DateTimeOffset.UtcNow;
+        await cluster.UntilAsync($"{field} to cover {now:u}", status =>
+            GuideCluster.IsHealthy(status)
+            && status.TryGetProperty(field, out var location)
+            && location.TryGetProperty("lastRecoverableTime", out var covered)
+            && covered.GetDateTimeOffset() > now
+        );
     }
 
     static async Task UndoRestoreAsync(GuideCluster cluster)

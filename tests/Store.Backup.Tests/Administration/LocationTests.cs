@@ -77,6 +77,23 @@ public sealed class LocationTests : IDisposable
         Assert.Equal(backups[^1].To, result.Sets[0].Backups[^1].LastRevision);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task Copying_again_repairs_what_a_verification_has_found(int damaged)
+    {
+        using var source = new BackedUpMachine(target: target) { Layout = Layout.Log };
+        var backups = await TakeAsync(source, 3);
+        using var copy = new MemoryTarget { Location = "copy" };
+        await new LocationCopier(target, () => copy, _ => { }).RunAsync(Token);
+        copy.Objects[BackupName.Locate(backups[damaged], 0).Name][^1] ^= 1;
+        Assert.NotEmpty((await RunAsync(copy, new() { Operation = "verify" })).Problems);
+
+        await new LocationCopier(target, () => copy, _ => { }).RunAsync(Token);
+
+        Assert.Empty((await RunAsync(copy, new() { Operation = "verify" })).Problems);
+    }
+
     [Fact]
     public async Task Expiry_spares_a_held_backup_and_a_dry_run_changes_nothing()
     {

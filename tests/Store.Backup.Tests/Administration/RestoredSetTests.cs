@@ -63,6 +63,24 @@ public sealed class RestoredSetTests
         Assert.Throws<BackupException>(() => SetAt(15, [.. Original, .. Daily(Third, 20, 22, First)]));
     }
 
+    [Fact]
+    public void A_time_just_after_a_set_does_not_select_it_if_its_successor_was_removed()
+    {
+        var target = new RecoveryTarget.Time(Original[^1].Time.AddMinutes(1));
+        var direct = Daily(Third, 20, 22, First);
+        Assert.Equal(First, RecoveryPlanner.Find(new([.. Original, .. direct], []), cluster: null, target).BackupSet);
+
+        var indirect = direct.Select(backup =>
+            backup with
+            {
+                Ancestry = backup.Ancestry! with { Incarnations = [Second, First] },
+            }
+        );
+        Assert.Throws<BackupException>(() =>
+            RecoveryPlanner.Find(new([.. Original, .. indirect], []), cluster: null, target)
+        );
+    }
+
     static string SetAt(int day, Manifest[] backups) =>
         RecoveryPlanner.Find(new(backups, []), cluster: null, new RecoveryTarget.Time(Time(24 * day))).BackupSet;
 

@@ -1,5 +1,6 @@
 using Store.Backup.Catalog;
 using Store.Backup.Format;
+using Store.Backup.Monitoring;
 using Store.Protocol;
 using Xunit;
 
@@ -153,6 +154,7 @@ public sealed class AgentScenarioTests
         foreach (var stored in cluster.Bucket.Objects)
             await cluster.Bucket.Connect().DeleteAsync(stored.Name, TestContext.Current.CancellationToken);
         await cluster.WriteForAsync(TimeSpan.FromSeconds(35));
+        Assert.EndsWith("have disappeared", cluster.Agents[0].Status.LastFailure?.Message, StringComparison.Ordinal);
         var (restored, plan) = await cluster.RestoreAsync(new RecoveryTarget.Latest());
         Assert.InRange(plan.Until, cluster.Position.Revision - 2, cluster.Position.Revision);
         Assert.Equal(cluster.Machine.Dump(plan.Until), restored.Dump());
@@ -169,6 +171,19 @@ public sealed class AgentScenarioTests
         for (var seconds = 0; seconds < 7; seconds++)
             await cluster.TickAsync(TimeSpan.FromSeconds(1));
         Assert.All(cluster.Agents, agent => Assert.Equal("safety", Assert.Single(agent.Status.Holds).Name));
+    }
+
+    [Fact]
+    public async Task A_standby_takes_and_keeps_a_backup_that_only_it_was_asked_for()
+    {
+        await using var cluster = new SimulatedCluster();
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(10));
+        var standby = cluster.Agents[2];
+        var last = standby.Status.LastFull!.Id;
+        new AgentState { Second = standby.State }.RequestSecondFull("manual", cluster.Now);
+        await cluster.WriteForAsync(TimeSpan.FromSeconds(3));
+        Assert.NotEqual(last, Assert.Single(standby.Status.Holds).Backup.Id);
+        Assert.Equal((2, false), (cluster.FullSnapshots, standby.Status.Active));
     }
 
     [Fact]
