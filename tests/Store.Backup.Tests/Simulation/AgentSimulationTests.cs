@@ -1,4 +1,5 @@
 using Store.Backup.Catalog;
+using Store.Backup.Encryption;
 using Store.Backup.Format;
 using Store.Protocol;
 using Xunit;
@@ -115,7 +116,9 @@ public sealed class AgentSimulationTests
                 0,
                 2
             );
-            Assert.DoesNotContain(Orphans.Find(cluster.Bucket.Objects, content), name =>
+            // The marker is outside the backup sets, and agents never remove it.
+            var inSets = cluster.Bucket.Objects.Where(stored => stored.Name != EncryptionMarker.Name).ToList();
+            Assert.DoesNotContain(Orphans.Find(inSets, content), name =>
                 cluster.Now - cluster.Bucket.Objects.Single(stored => stored.Name == name).Modified
                 > TimeSpan.FromHours(45)
             );
