@@ -149,16 +149,18 @@ public sealed partial class DamagedRestoreTests : IDisposable
         if (withIncremental)
             await agent.WaitForRevisionAsync(revision, cancellationToken);
         Assert.Equal(202, await agent.PostAsync($"/full?after={older.Id}", null, cancellationToken));
-        return (
-            older,
-            FullOf(
-                await agent.WaitAsync(
-                    "a second full backup exists",
-                    status => status.GetProperty("fullBackups").GetInt32() == 2,
-                    cancellationToken
-                )
-            )!
+        var both = await agent.WaitAsync(
+            "a second full backup exists",
+            status => status.GetProperty("fullBackups").GetInt32() == 2,
+            cancellationToken
         );
+        // The full backup has a later applied index than the incremental one, so only a later state is in both chains.
+        if (withIncremental)
+        {
+            revision = await PutAsync(cluster[0], second, cancellationToken);
+            await agent.WaitForRevisionAsync(revision, cancellationToken);
+        }
+        return (older, FullOf(both)!);
     }
 
     /// <summary>
