@@ -85,7 +85,7 @@ public sealed record BackupSet(CatalogContent Content)
 
     static IEnumerable<BackupSet> Split(CatalogContent cluster)
     {
-        var histories = new Histories(cluster.All);
+        var histories = Histories.WithUnrecordedClone(cluster.All);
         var clones = histories.Clones();
         if (clones is [])
             return [new(cluster) { HistoryIds = [.. histories.NewestFirst.Select(Histories.SetIdOf)] }];

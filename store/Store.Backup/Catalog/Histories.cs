@@ -36,6 +36,25 @@ sealed class Histories
         ];
     }
 
+    /// <summary>
+    /// Also finds a copy that was started with --force-new-cluster, while the original's agent has yet to record it.
+    /// That agent appends to its log without listing, so its log has grown past the end that the copy found.
+    /// </summary>
+    public static Histories WithUnrecordedClone(IEnumerable<Manifest> all)
+    {
+        var found = new Histories(all);
+        if (
+            found.NewestFirst is [var copy, var original, ..]
+            && (found.ForkOf(copy, original) ?? found.ForkOf(original, copy)) is null
+            && found[copy].FirstOrDefault(backup => backup.Id == copy) is { } first
+            && RecoveryPlan.Newest([.. found[original]])?.Chain[^1] is { IsInLog: true } end
+            && end.Recovery != first.Recovery
+            && end.To > first.Previous
+        )
+            found.forks[original] = [.. found.forks[original], new(copy, Shared: default, IsClone: true)];
+        return found;
+    }
+
     /// <summary>The histories that have a full backup.</summary>
     public IReadOnlyList<string> NewestFirst { get; }
 
