@@ -180,6 +180,9 @@ static unsafe partial class RocksApi
     internal static partial void rocksdb_writeoptions_disable_WAL(nint options, int value);
 
     [LibraryImport(Library)]
+    internal static partial void rocksdb_writeoptions_set_no_slowdown(nint options, byte value);
+
+    [LibraryImport(Library)]
     internal static partial nint rocksdb_writebatch_create();
 
     [LibraryImport(Library)]

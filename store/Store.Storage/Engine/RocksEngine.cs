@@ -171,7 +171,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     }
 
     public ITableLoader Load(Table table) =>
-        new RocksLoader(database, table, batch => Run(directory, "the database cannot be written", batch.Write));
+        new RocksLoader(database, table, operation => Run(directory, "the database cannot be written", operation));
 
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {

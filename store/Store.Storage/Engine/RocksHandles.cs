@@ -111,6 +111,28 @@ sealed unsafe class BatchHandle : NativeHandle
         Check(error);
     }
 
+    /// <summary>
+    /// Waits out a write stall only until a flush or compaction fails. <see cref="Write"/> would wait for disk space.
+    /// </summary>
+    internal void WriteUnlessBroken()
+    {
+        rocksdb_writeoptions_set_no_slowdown(options, 1);
+        while (true)
+        {
+            try
+            {
+                Write();
+                return;
+            }
+            catch (RocksException e) when (e.Message.Contains("Write stall", StringComparison.Ordinal))
+            {
+                if (database.Sum("rocksdb.background-errors") > 0)
+                    throw new RocksException("IO error: a flush or compaction has failed, and the disk may be full");
+                Thread.Sleep(1);
+            }
+        }
+    }
+
     /// <summary>Clears the batch and releases its memory if it was large.</summary>
     internal void Clear(long usedBytes)
     {

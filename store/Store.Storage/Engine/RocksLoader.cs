@@ -11,14 +11,15 @@ namespace Store.Storage.Engine;
 /// File ingestion would skip the memtable, but the C API writes such files without their column family. The repair in
 /// a salvage would then put their rows into the default family, where they are lost.
 /// </remarks>
-/// <param name="write">Writes a batch and translates its errors.</param>
-sealed class RocksLoader(DatabaseHandle database, Table table, Action<BatchHandle> write) : ITableLoader
+/// <param name="run">Runs an operation and translates its errors.</param>
+sealed class RocksLoader(DatabaseHandle database, Table table, Action<Action> run) : ITableLoader
 {
     const long BatchBytes = 2 << 20;
 
     BatchHandle filling = new(database);
     BatchHandle written = new(database);
     long filledBytes;
+    bool isLarge;
 
     /// <summary>Owns <see cref="written"/> until it completes.</summary>
     Task writing = Task.CompletedTask;
@@ -33,10 +34,10 @@ sealed class RocksLoader(DatabaseHandle database, Table table, Action<BatchHandl
         writing.GetAwaiter().GetResult();
         (filling, written) = (written, filling);
         filling.Clear(usedBytes: 0);
-        filledBytes = 0;
+        (filledBytes, isLarge) = (0, true);
         // The write blocks while RocksDB flushes, so it must not occupy the thread pool.
         writing = Task.Factory.StartNew(
-            () => write(written),
+            () => run(written.WriteUnlessBroken),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -46,7 +47,10 @@ sealed class RocksLoader(DatabaseHandle database, Table table, Action<BatchHandl
     public void Finish()
     {
         writing.GetAwaiter().GetResult();
-        write(filling);
+        run(filling.WriteUnlessBroken);
+        // Later writes must not meet a stall, in which they could wait for disk space.
+        if (isLarge)
+            run(database.Flush);
     }
 
     public void Dispose()

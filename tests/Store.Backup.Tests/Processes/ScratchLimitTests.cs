@@ -16,7 +16,7 @@ public sealed class ScratchLimitTests : IDisposable
     [Theory]
     [InlineData("1g", "--scratch-limit=10000000", "spec.backup.scratchSize")]
     [InlineData("20m", "--scratch-limit=1000000000", "is free")]
-    [InlineData("34m", "--scratch-limit=1000000000", "--scratch-dir")]
+    [InlineData("31m", "--scratch-limit=1000000000", "--scratch-dir")]
     public async Task A_verification_without_room_fails_clearly_and_backups_continue(
         string disk,
         string limit,
