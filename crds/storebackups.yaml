@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "5da0351bc9ff0ac7"
+    storecluster.io/schema-hash: "844f977782452733"
 spec:
   group: storecluster.io
   names:
