@@ -130,7 +130,7 @@ sealed class BackupLoop(
 
         async Task ReleaseAsync(string name)
         {
-            // A release that fails must not block the backups, and whoever has requested it repeats the request.
+            // A failed release must not block the backups. The caller retries it.
             state.Request(requests => requests with { Releases = requests.Releases.Remove(name) });
             string[] incarnations = [seen.Member.Incarnation, .. seen.Member.Ancestry?.Incarnations ?? []];
             await services.Catalog.ReleaseAsync(name, incarnations, options.ClusterName, stopping);

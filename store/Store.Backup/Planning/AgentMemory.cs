@@ -25,7 +25,7 @@ sealed record AgentMemory
     /// <summary>The end of the last incremental backup that this agent has taken.</summary>
     public (string History, Position Position)? LastWritten { get; init; }
 
-    /// <summary>Whether the agent acts for one that ranks before it, and nobody else has written since.</summary>
+    /// <summary>Whether the agent has taken over from a higher-ranked one, and no other has written since.</summary>
     public bool HasTakenOver { get; init; }
 
     /// <summary>Since when a backup has been due without any progress, and the latest backup at that time.</summary>

@@ -90,7 +90,7 @@ sealed class AgentPlanner
     AgentStep? Read()
     {
         var interval = schedule.IncrementalInterval;
-        // Whoever has requested a full backup waits for the agents to report it.
+        // The client that requested a full backup waits for the agents to report it.
         var isAwaited = (seen.Now - seen.Requests.RequestedAt)?.Duration() < RequestPeriod;
         if (!memory.IsFresh && ListingSchedule.IsListingDue(memory, UsesSlots && !isAwaited, interval, seen.Uptime))
             return new AgentStep.List();

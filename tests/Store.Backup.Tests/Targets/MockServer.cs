@@ -6,7 +6,7 @@ using Store.Backup.Targets;
 
 namespace Store.Backup.Tests;
 
-/// <summary>A local server that stands in for all services of a cloud. It handles one request at a time.</summary>
+/// <summary>A local mock of all services of a cloud. It handles one request at a time.</summary>
 abstract class MockServer : IAsyncDisposable
 {
     const string AddressedHeader = "Addressed-To";
