@@ -142,13 +142,21 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
         Run(() =>
         {
             var path = PathOf(name);
-            if (!File.Exists(path))
+            try
+            {
+                if (!File.Exists(path))
+                    return false;
+                File.Delete(path);
+                var directory = Path.GetDirectoryName(path)!;
+                if (!Directory.EnumerateFileSystemEntries(directory).Any())
+                    TryRemove(directory);
+                return true;
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // A concurrent deletion has removed the directory with its last object.
                 return false;
-            File.Delete(path);
-            var directory = Path.GetDirectoryName(path)!;
-            if (!Directory.EnumerateFileSystemEntries(directory).Any())
-                TryRemove(directory);
-            return true;
+            }
         });
 
     public void Dispose() { }

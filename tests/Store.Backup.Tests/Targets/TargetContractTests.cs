@@ -133,6 +133,22 @@ public sealed class DirectoryTargetTests : TargetContract
     }
 
     [Fact]
+    public Task Concurrent_deletions_of_the_last_objects_in_a_directory_succeed() =>
+        UsingAsync(async target =>
+        {
+            var token = TestContext.Current.CancellationToken;
+            for (var round = 0; round < 300; round++)
+            {
+                string[] names = [$"{round}/a", $"{round}/b"];
+                Directory.CreateDirectory(Path.Combine(target.Location, $"{round}"));
+                foreach (var name in names)
+                    await File.WriteAllTextAsync(Path.Combine(target.Location, name), "", token);
+                await Task.WhenAll(names.Concat(names).Select(name => target.DeleteAsync(name, token)));
+            }
+            Assert.Empty(Directory.GetFileSystemEntries(target.Location));
+        });
+
+    [Fact]
     public async Task A_full_disk_is_reported_as_such()
     {
         Prerequisite.RequireRoot("Mounting a file system");
