@@ -17,6 +17,9 @@ namespace Store.Backup.Catalog;
 /// </example>
 sealed class Histories
 {
+    /// <summary>A backup this much older than a forced recovery's first one was taken before that recovery.</summary>
+    static readonly TimeSpan LateUpload = TimeSpan.FromSeconds(5);
+
     readonly ILookup<string, Manifest> backups;
     readonly Dictionary<string, IReadOnlyList<Fork>> forks;
 
@@ -50,6 +53,7 @@ sealed class Histories
             && RecoveryPlan.Newest([.. found[original]])?.Chain[^1] is { IsInLog: true } end
             && end.Recovery != first.Recovery
             && end.To > first.Previous
+            && (end.To > first.To || end.Time > first.Time - LateUpload)
         )
             found.forks[original] = [.. found.forks[original], new(copy, Shared: default, IsClone: true)];
         return found;

@@ -67,6 +67,24 @@ public sealed class CloneTests
         );
     }
 
+    [Theory]
+    [InlineData(14, 4, 1)]
+    [InlineData(16, 4, 2)]
+    [InlineData(20, 2, 2)]
+    [InlineData(16, 2, 1)]
+    public void A_forced_copy_is_a_clone_if_the_original_wrote_since_but_not_if_an_upload_was_late(
+        long end,
+        int at,
+        int sets
+    )
+    {
+        var copy = Full(18, at: 3);
+        backups.Add(Streamed(Incremental(14, end, at) with { Sequence = 1, AppliedIndex = 30 }, Placement.Slot));
+        backups.Add(copy with { History = copy.Id, Sequence = 2, Recovery = "forced", Previous = 14 });
+
+        Assert.Equal(sets, BackupSet.FindAll(Content).Count);
+    }
+
     [Fact]
     public async Task Neither_side_merges_or_expires_what_the_other_one_needs()
     {
