@@ -35,6 +35,9 @@ sealed class MemoryTarget : IBackupTarget
     /// <summary>Runs when an object is about to be stored, like another agent during the upload.</summary>
     public Action<string>? BeforePut { get; set; }
 
+    /// <summary>Runs when an object is about to be deleted.</summary>
+    public Action<string>? BeforeDelete { get; set; }
+
     public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() =>
         {
@@ -75,7 +78,11 @@ sealed class MemoryTarget : IBackupTarget
         );
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        Run(() => Objects.TryRemove(name, out _));
+        Run(() =>
+        {
+            BeforeDelete?.Invoke(name);
+            return Objects.TryRemove(name, out _);
+        });
 
     public void Dispose() { }
 

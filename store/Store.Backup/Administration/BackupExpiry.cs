@@ -40,19 +40,33 @@ static class BackupExpiry
                 .ThenByDescending(backup => backup.Position),
             .. await former.FindExpiredAsync(cancellationToken),
         ];
+        if (!request.DryRun)
+        {
+            expired = await RemoveAsync(location, expired, cancellationToken);
+            await former.RemoveLeftoversAsync(expired, now, cancellationToken);
+            await RemoveOrphansAsync(location, directory, cancellationToken);
+        }
         var result = await BackupListing.DescribeAsync(location, content, expired, cancellationToken);
         result.Summary = $"{(request.DryRun ? "would remove" : "removed")} {BackupListing.Count(expired)}";
-        if (request.DryRun)
-            return result;
+        return result;
+    }
+
+    /// <summary>Returns the backups that were removed.</summary>
+    static async Task<List<Manifest>> RemoveAsync(
+        ManagedLocation location,
+        List<Manifest> expired,
+        CancellationToken cancellationToken
+    )
+    {
+        List<Manifest> removed = [];
         var progress = new ProgressLine(location.Progress, "removed", expired.Sum(backup => backup.StoredBytes));
         foreach (var backup in expired)
         {
-            await location.Catalog.RemoveAsync(backup, cancellationToken);
+            if (await location.Catalog.RemoveAsync(backup, cancellationToken))
+                removed.Add(backup);
             progress.Advance(backup.StoredBytes);
         }
-        await former.RemoveLeftoversAsync(expired, now, cancellationToken);
-        await RemoveOrphansAsync(location, directory, cancellationToken);
-        return result;
+        return removed;
     }
 
     /// <summary>A copy has no agent to collect its garbage. Only the server's clock counts.</summary>

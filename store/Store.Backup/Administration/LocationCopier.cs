@@ -98,11 +98,9 @@ sealed class LocationCopier(IBackupTarget source, Func<IBackupTarget> openDestin
             var log = await source.ListAsync(LogName.PrefixOf(directory), cancellationToken);
             return Missing(
                 catalog
-                    .Where(stored =>
-                        BackupName.IsOwnManifest(stored.Name) || BackupName.ParseHold(stored.Name) is not null
-                    )
+                    .Where(stored => BackupName.IsOwnManifest(stored.Name) || IsLastingMarker(stored.Name))
                     .Concat(log.Where(stored => LogName.Parse(stored.Name) is not null))
-                    .OrderBy(stored => (BackupName.ParseHold(stored.Name) is null, StartOf(stored)))
+                    .OrderBy(stored => (!IsLastingMarker(stored.Name), StartOf(stored)))
             );
         }
 
@@ -120,9 +118,10 @@ sealed class LocationCopier(IBackupTarget source, Func<IBackupTarget> openDestin
 
     /// <summary>Returns the revision that an incremental backup depends on, or <c>null</c> for other objects.</summary>
     static ulong? StartOf(StoredObject stored) =>
-        BackupName.ParseHold(stored.Name) is null && BackupName.RevisionsOf(stored.Name).From is > 0 and var from
-            ? from
-            : null;
+        !IsLastingMarker(stored.Name) && BackupName.RevisionsOf(stored.Name).From is > 0 and var from ? from : null;
+
+    static bool IsLastingMarker(string name) =>
+        BackupName.ParseHold(name) is not null || BackupName.ParseSuccessor(name) is not null;
 
     Task CopyAsync(
         List<StoredObject> objects,

@@ -54,14 +54,25 @@ static class SetRemoval
         result.Summary =
             $"{(request.DryRun ? "would remove" : "removed")} backup set {request.BackupSet}: {objects.Count} objects,"
             + $" {BackupAdministration.FormatSize(bytes)}";
-        if (!request.DryRun)
-            await location.Catalog.RemoveAllAsync(
-                objects,
-                new ProgressLine(location.Progress, "removed", bytes).Advance,
-                cancellationToken
-            );
+        if (request.DryRun)
+            return result;
+        foreach (var marker in SuccessorMarkers(directory, sets))
+            await location.Target.PutNewAsync(marker, "\n"u8.ToArray(), cancellationToken);
+        await location.Catalog.RemoveAllAsync(
+            objects,
+            new ProgressLine(location.Progress, "removed", bytes).Advance,
+            cancellationToken
+        );
         return result;
     }
+
+    /// <summary>Without a marker, a time in the removed set would select the last state of an earlier one.</summary>
+    static IEnumerable<string> SuccessorMarkers(string directory, IReadOnlyList<BackupSet> sets) =>
+        from removed in sets
+        where removed.Backups[0].DirectoryPath == directory
+        from earlier in SetSelection.RelativesOf(removed, sets)
+        where earlier.Incarnation != removed.Incarnation && earlier.Ended <= removed.Began
+        select BackupName.ForSuccessor(earlier.Backups[0].DirectoryPath, removed.Began);
 
     static bool IsBackup(string name) => BackupName.IsManifest(name) || LogName.Parse(name) is not null;
 

@@ -154,10 +154,15 @@ public sealed class BackupCatalog
     }
 
     /// <summary>Removes a backup. The manifest is deleted first, so a listed backup is always complete.</summary>
-    internal async Task RemoveAsync(Manifest manifest, CancellationToken cancellationToken)
+    /// <returns><c>false</c> if a full backup has just received a hold, or another process is removing it.</returns>
+    internal async Task<bool> RemoveAsync(Manifest manifest, CancellationToken cancellationToken)
     {
-        await DeleteAsync([BackupName.ForManifest(manifest)], cancellationToken);
-        cache.Remove(BackupName.ForManifest(manifest));
+        var name = BackupName.ForManifest(manifest);
+        if (!manifest.IsFull)
+            await DeleteAsync([name], cancellationToken);
+        else if (!await DeleteUnlessHeldAsync(name, cancellationToken))
+            return false;
+        cache.Remove(name);
         await DeleteAsync(
             Enumerable
                 .Range(0, manifest.Parts.Length)
@@ -165,6 +170,30 @@ public sealed class BackupCatalog
                 .Select(number => BackupName.Locate(manifest, number).Name),
             cancellationToken
         );
+        return true;
+    }
+
+    /// <summary>
+    /// A hold counts if the manifest still exists after it was written. The listing after the deletion has every such
+    /// hold, so neither side needs a lock.
+    /// </summary>
+    async Task<bool> DeleteUnlessHeldAsync(string manifest, CancellationToken cancellationToken)
+    {
+        if (
+            await target.GetAsync(manifest, ManifestValidator.MaxBytes, cancellationToken) is not { } content
+            || await IsHeldAsync()
+        )
+            return false;
+        await DeleteAsync([manifest], cancellationToken);
+        if (!await IsHeldAsync())
+            return true;
+        await target.PutAsync(manifest, content, cancellationToken);
+        return false;
+
+        async Task<bool> IsHeldAsync() =>
+            (await target.ListAsync(BackupName.HoldsOf(manifest), cancellationToken)).Any(stored =>
+                BackupName.ParseHold(stored.Name) is not null
+            );
     }
 
     /// <summary>Removes all objects of a set, beginning with the manifests that no other one depends on.</summary>

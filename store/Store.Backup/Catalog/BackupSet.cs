@@ -52,6 +52,15 @@ public sealed record BackupSet(CatalogContent Content)
 
     public bool DescendsFrom(string incarnation) => Ancestry?.Incarnations.Contains(incarnation) is true;
 
+    /// <summary>Returns whether a set that has been removed took over between the last backup and a time.</summary>
+    public bool WasSucceededBy(DateTimeOffset time) =>
+        time > Ended
+        && Content
+            .Markers.Where(marker => BackupName.DirectoryOfObject(marker) == Backups[0].DirectoryPath)
+            .Select(BackupName.ParseSuccessor)
+            // The name has whole seconds.
+            .Any(began => began <= time && began > Ended.AddSeconds(-1));
+
     /// <summary>Returns whether a recovery window contains a time.</summary>
     public bool Covers(DateTimeOffset time, DateTimeOffset now) =>
         Windows(now).Any(window => window.From <= time && time <= window.Until);

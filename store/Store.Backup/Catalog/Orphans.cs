@@ -38,6 +38,7 @@ static class Orphans
         bool IsKept(string name) =>
             BackupName.IsManifest(name)
             || BackupName.IsVerification(name)
+            || BackupName.ParseSuccessor(name) is not null
             || name == index
             || name == check
             || name == LogName.ProbeOf(BackupName.DirectoryOfObject(name))

@@ -13,6 +13,7 @@ namespace Store.Backup.Format;
 ///     backups/checked-20261127T203400Z-7c6d5e4f
 ///     backups/index-20261127T203400Z-9e8f7a6b
 ///     backups/running-20261127T203400Z-3c4d5e6f-8e9e05c52164694d
+///     backups/succeeded-20261128T091500Z-00000000
 ///     log/...                                    see LogName
 ///     parts/20261127T203400Z-1f2e3d4c/00000
 ///     verification.json
@@ -32,6 +33,7 @@ static partial class BackupName
         Index = "index-",
         Claim = "running-",
         Check = "checked-",
+        Successor = "succeeded-",
         VerificationFile = "/verification.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
@@ -84,7 +86,9 @@ static partial class BackupName
             : (ForPart(manifest.DirectoryPath, manifest.Id, part), 0);
 
     /// <summary>Returns the name of the marker that keeps a full backup until it is released.</summary>
-    public static string ForHold(string manifest, string hold) => $"{manifest}{Hold}{hold}{HoldEnd}";
+    public static string ForHold(string manifest, string hold) => $"{HoldsOf(manifest)}{hold}{HoldEnd}";
+
+    public static string HoldsOf(string manifest) => manifest + Hold;
 
     /// <summary>Parses the name of a hold's marker, or returns <c>null</c> for other objects.</summary>
     public static (string Manifest, string Hold)? ParseHold(string name) =>
@@ -123,6 +127,14 @@ static partial class BackupName
         && TimeOf(id) is { } time
             ? (time, member)
             : null;
+
+    /// <summary>Returns the name of the marker that records when a later set began, which has been removed.</summary>
+    public static string ForSuccessor(string directory, DateTimeOffset began) =>
+        $"{directory}{Manifests}{Successor}{NewId(began, 0)}";
+
+    /// <summary>Returns the time in the name of such a marker, or <c>null</c> for other objects.</summary>
+    public static DateTimeOffset? ParseSuccessor(string name) =>
+        name.Split(Manifests + Successor) is [_, var id] ? TimeOf(id) : null;
 
     /// <summary>Returns the name of the marker for a damaged part.</summary>
     public static string ForDamage(Manifest manifest, int part) => $"{ForManifest(manifest)}{Damage}{part:D5}";

@@ -90,10 +90,7 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
         var former = new FormerSets(services.Encryption, services.Catalog, retention);
         var expired = await former.FindExpiredAsync(stopping);
         foreach (var backup in expired)
-        {
-            await services.Catalog.RemoveAsync(backup, stopping);
-            AgentLog.Removed(logger, backup.Id, backup.To);
-        }
+            await RemoveAsync(backup, stopping);
         await former.RemoveLeftoversAsync(expired, time.GetUtcNow(), stopping);
     }
 
@@ -107,10 +104,13 @@ sealed class BackupCleanup(AgentOptions options, AgentServices services, TimePro
                 stopping
             )
         )
-        {
-            await services.Catalog.RemoveAsync(expired, stopping);
+            await RemoveAsync(expired, stopping);
+    }
+
+    async Task RemoveAsync(Manifest expired, CancellationToken stopping)
+    {
+        if (await services.Catalog.RemoveAsync(expired, stopping))
             AgentLog.Removed(logger, expired.Id, expired.To);
-        }
     }
 
     async Task<List<Manifest>> FindExpiredAsync(string directory, CatalogContent content, CancellationToken stopping)

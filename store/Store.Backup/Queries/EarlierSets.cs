@@ -37,6 +37,8 @@ sealed class EarlierSets(
             // A removed set may have been running soon after the last backup of the one before it.
             ?? ancestors.TakeWhile(set => set is not null || at is null).OfType<BackupSet>().FirstOrDefault(MayHave)
             ?? ancestors[0];
+        if (at is { } asked && found?.WasSucceededBy(asked) is true)
+            throw new BackupException(BackupFailure.NotRecoverable, "the backup set of that time has been removed");
         return found is null ? null : open(found.Content);
 
         bool Has(BackupSet set) =>

@@ -41,7 +41,19 @@ public static class RecoveryPlanner
         var selected = SetSelection.At(sets, at, TimeProvider.System.GetUtcNow());
         // Outside the windows, an unusable backup of another set may be the right one.
         var isInWindow = selected.Exists(set => set.Covers(at, TimeProvider.System.GetUtcNow()));
-        return Choose(selected, isSelected: isInWindow, target);
+        try
+        {
+            return Choose(selected, isSelected: isInWindow, target);
+        }
+        catch (BackupException e) when (selected is [var only])
+        {
+            throw new BackupException(
+                e.Failure,
+                $"backup set {only.Id}: {e.Message}. The cluster's other sets are"
+                    + $" {string.Join(", ", sets.Except(selected).Select(Describe))}",
+                e
+            );
+        }
     }
 
     /// <summary>
@@ -58,6 +70,12 @@ public static class RecoveryPlanner
                     + $": {string.Join(", ", sets.Select(Describe))}; select one with --backup-set (backupSetID with"
                     + " the operator)"
                     + (areClones ? ". An agent's /status reports the set of its member as backupSet" : "")
+            );
+        if (!isSelected && target is RecoveryTarget.Time(var at) && sets[0].WasSucceededBy(at))
+            throw new BackupException(
+                BackupFailure.NotRecoverable,
+                "the backup set of that time has been removed; to restore the last state before it, specify"
+                    + $" --backup-set {sets[0].Id} (backupSetID with the operator)"
             );
         var plan = FindIn(sets[0].Content, target) with { BackupSet = sets[0].Id };
         return !isSelected && FindUnusableInOtherCluster(sets[0].Content, plan) is { } other
@@ -323,7 +341,9 @@ public static class RecoveryPlanner
                     ? $"no backups found at this location, but backups exist at"
                         + $" {string.Join(", ", locations.Take(CatalogContent.MaxReportedProblems))}; specify that"
                         + $" location instead"
-                : "no backups found" + DescribeUnusable(content)
+                : content.Unusable is [var first, ..]
+                    ? $"none of the {content.Unusable.Count} backups can be read; first error: {first.Message}"
+                : "no backups found"
         );
 
     static string DescribeUnusable(CatalogContent content) =>

@@ -1,4 +1,6 @@
+using Store.Backup.Administration;
 using Store.Backup.Catalog;
+using Store.Backup.Encryption;
 using Store.Backup.Format;
 using Store.Backup.Restore;
 using Xunit;
@@ -79,6 +81,57 @@ public sealed class RestoredSetTests
         Assert.Throws<BackupException>(() =>
             RecoveryPlanner.Find(new([.. Original, .. indirect], []), cluster: null, target)
         );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_time_in_a_removed_set_selects_no_other_set(bool wasUndone)
+    {
+        var token = TestContext.Current.CancellationToken;
+        using var location = new MemoryTarget();
+        var catalog = new BackupCatalog(location, key: null);
+        var ended = Original[^1].Time;
+        var abandoned = Full(5_000, at: 24 * 10 + 1 / 60.0) with { Incarnation = Second };
+        Manifest[] backups = [Original[^1], abandoned, .. wasUndone ? Daily(Third, 20, 20, First) : []];
+        foreach (var backup in backups)
+            await catalog.PublishAsync(
+                backup with
+                {
+                    FeatureLevel = Protocol.FeatureLevels.First,
+                    ClusterName = "orders",
+                    Ancestry = null,
+                },
+                lastPart: default,
+                token
+            );
+        using var guard = new EncryptionGuard(location, hasKey: false, allowsUnencrypted: true);
+        await LocationOperations.RunAsync(
+            new(guard, Key: null, TimeProvider.System),
+            new() { Operation = "expire", BackupSet = Second },
+            token
+        );
+        using var copy = new MemoryTarget { Location = "copy" };
+        await new LocationCopier(location, () => copy, _ => { }).RunAsync(token);
+
+        foreach (var target in new[] { location, copy })
+        {
+            var content = await new BackupCatalog(target, key: null).ReadAsync("", token);
+            string Find(string? set, int seconds) =>
+                RecoveryPlanner.Find(content, set, new RecoveryTarget.Time(ended.AddSeconds(seconds))).BackupSet;
+            Assert.Equal(First, Find(null, 30));
+            var error = Assert.Throws<BackupException>(() => Find(null, 90));
+            Assert.Contains("has been removed", error.Message, StringComparison.Ordinal);
+            Assert.Equal(First, Find(First, 90));
+        }
+    }
+
+    [Fact]
+    public void The_error_for_a_time_before_all_sets_names_the_later_ones()
+    {
+        var error = Assert.Throws<BackupException>(() => SetAt(-1, [.. Original, .. Daily(Second, 11, 15, First)]));
+        Assert.StartsWith($"backup set {First}: no backup was taken", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"other sets are {Second}", error.Message, StringComparison.Ordinal);
     }
 
     static string SetAt(int day, Manifest[] backups) =>

@@ -1,10 +1,33 @@
 using Store.Backup.Catalog;
+using Store.Backup.Format;
 using Xunit;
 
 namespace Store.Backup.Tests;
 
 public sealed class HoldTests
 {
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backup_stays_whole_if_it_gets_a_hold_after_retention_has_chosen_it(bool duringDeletion)
+    {
+        var token = TestContext.Current.CancellationToken;
+        using var location = new MemoryTarget();
+        using var source = new BackedUpMachine(target: location);
+        source.Machine.Put("key", "value");
+        var full = await source.TakeFullAsync(token);
+        var hold = BackupName.ForHold(BackupName.ForManifest(full), "audit");
+        var expected = new Dictionary<string, byte[]>(location.Objects, StringComparer.Ordinal) { [hold] = [] };
+        if (duringDeletion)
+            location.BeforeDelete = _ => location.Objects[hold] = [];
+        else
+            location.Objects[hold] = [];
+
+        Assert.False(await source.Catalog.RemoveAsync(full, token));
+
+        Assert.All(expected, stored => Assert.Equal(stored.Value, location.Objects[stored.Key]));
+    }
+
     [Fact]
     public async Task A_release_spares_the_hold_of_another_cluster_with_the_same_name()
     {
