@@ -66,6 +66,14 @@ sealed class LineageTracker(IMember member)
         scope = current;
         var previous = In(status.DirectoryPath);
         var lineage = await new LineageSearch(histories, previous, CompareAsync).RunAsync();
+        if (previous.History is not null && !lineage.SelectsLike(previous with { Checked = lineage.Checked }))
+        {
+            // The member may have removed the history of a backup that it continued when they were compared. That
+            // backup would then pass for the current one, and its successor for a clone.
+            foreach (var continued in relations.Where(each => each.Value == Relation.Continued))
+                relations.TryRemove(continued);
+            lineage = await new LineageSearch(histories, previous, CompareAsync).RunAsync();
+        }
 
         var listed = all.Select(backup => backup.Id).ToHashSet();
         foreach (var removed in seen.Where(each => !each.Value && !listed.Contains(each.Key)))

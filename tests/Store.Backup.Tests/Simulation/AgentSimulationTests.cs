@@ -13,7 +13,8 @@ namespace Store.Backup.Tests;
 [AlsoInSoak(Shard.Backups)]
 public sealed class AgentSimulationTests
 {
-    public static TheoryData<int> Runs => [.. Seeds.For(fixedCount: 2, newCount: 2, soakCount: 30)];
+    public static TheoryData<int> Runs =>
+        [.. Seeds.For(fixedCount: 2, newCount: 2, soakCount: 30, 158206216, 158206208)];
 
     [Theory]
     [MemberData(nameof(Runs))]
@@ -76,6 +77,9 @@ public sealed class AgentSimulationTests
         {
             if (reported is [])
                 return;
+            Assert.DoesNotContain((await cluster.ReadAsync()).All.SelectMany(backup => backup.Forks ?? []), fork =>
+                fork.IsClone
+            );
             var (latest, plan) = await cluster.RestoreAsync(new RecoveryTarget.Latest());
             AssertMatches(latest, plan);
             Assert.True(
