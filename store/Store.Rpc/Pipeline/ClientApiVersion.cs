@@ -50,6 +50,10 @@ public static class ClientApiVersion
         return true;
     }
 
+    /// <summary>Returns the version that the client reports, or <c>null</c> if it reports none.</summary>
+    internal static Version? Of(IHeaderDictionary headers) =>
+        Version.TryParse(headers[Name].ToString(), out var version) ? version : null;
+
     static (Counter Unary, Counter Stream) Count(string version) =>
         (
             Requests.WithLabels(("client_api_version", version), ("type", "unary")),

@@ -44,19 +44,19 @@ sealed class PreconditionStage(INode node, FairLimiter scans, LeaderLossMonitor 
 
     ValueTask<RpcResult> CheckAsync(RpcCall call) =>
         new(
-            call.Stream is null && CheckMember(call) is not StoreError.None and var error
-                ? error
+            call.Stream is null && CheckMember(call) is { Failed: true } rejection
+                ? rejection
                 : call.Method.Check(call.Request!)
         );
 
-    StoreError CheckMember(RpcCall call)
+    RpcResult CheckMember(RpcCall call)
     {
         if (node.StateError is not StoreError.None and var error && !call.Method.Has(MethodTraits.WithoutState))
             return error;
         if (!ClientApiVersion.Admit(call.Http.Request.Headers, isStream: call.Stream is not null))
             return StoreError.InvalidClientApiVersion;
-        if (node.IsLearner && !call.Method.IsServedByLearners(call.Request))
-            return StoreError.NotSupportedForLearner;
+        if (node.IsLearner && LearnerRule.Check(call, node.ExpectsLeader) is { Failed: true } rejection)
+            return rejection;
         return !node.ExpectsLeader && RequiresLeader(call) ? StoreError.NoLeader : StoreError.None;
     }
 

@@ -328,7 +328,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         joined.Start();
         using (var atLearner = new Calls(joined))
             await AssertErrorEventuallyAsync("FailedPrecondition: etcdserver: rpc not supported for learner", () =>
-                atLearner.CallAsync(Put("a"), null)
+                atLearner.CallAsync(new MemberListRequest(), null)
             );
 
         await calls.CallAsync(new MemberRemoveRequest { ID = learner }, null);
