@@ -44,12 +44,23 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
             RangeChunks
                 .Begin(view, request, options.MaxRequestBytes, budget, out chunks, call.Keyspace)
                 .ThrowIfFailed();
+        var revision = view.View.Revision;
+        var timeout = flow.SendTimeout with { CanWait = () => CanWait(request, revision, call) };
         while (await NextAsync(chunks!, request, call) is { } chunk)
         {
-            if (!await SendAsync(chunk, view.View.Revision, pages, call))
+            if (!await SendAsync(chunk, revision, pages, timeout, call))
                 return;
         }
     }
+
+    /// <summary>
+    /// A client may read only as fast as it processes the keys, as kube-apiserver does with a conversion webhook. The
+    /// stream waits for it unless memory is short, or the pinned view keeps rows that a compaction has deleted.
+    /// </summary>
+    bool CanWait(RangeRequest request, Revision pinned, RpcCall call) =>
+        flow.Bytes.Responses.Waiting == 0
+        && call.Connection?.Memory.HasCapacity(MemoryUse.LongLived) == true
+        && node.View.CompactionPoints.HighestIn(request.Key.Span, request.RangeEnd.Span) <= pinned.Value;
 
     /// <summary>
     /// At an old revision, a chunk can skip any number of newer keys, and loads values to measure them.
@@ -61,11 +72,16 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
     }
 
     /// <summary>Sends one chunk. Returns <c>false</c> if the client has disconnected.</summary>
-    async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RangePageWriter pages, RpcCall call)
+    async ValueTask<bool> SendAsync(
+        RangeChunk chunk,
+        Revision revision,
+        RangePageWriter pages,
+        SendTimeout timeout,
+        RpcCall call
+    )
     {
         call.Stream!.ThrowIfStopped();
         var writer = call.Http.Response.BodyWriter;
-        var timeout = flow.SendTimeout;
         // Only the last chunk includes the header and the count.
         RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, node.Status, chunk.More, chunk.Count) : null;
         var size = chunk.Rows.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);

@@ -24,6 +24,9 @@ public sealed class FlowController
         PinnedViews = new(budget.State);
         SnapshotBufferBytes = budget.SnapshotBuffer;
         SendTimeout = new(options.ClientIoTimeout, time);
+        EventSendTimeout = SendTimeout.WhileContended(Bytes.Events);
+        JsonSendTimeout = SendTimeout.WhileContended(Bytes.Json);
+        SnapshotSendTimeout = SendTimeout.WhileContended(Snapshots);
 
         FairLimiter Pool(long shared, long total) =>
             new(new FairLimits(shared, total), time) { Preempts = MayBeTenant };
@@ -56,11 +59,11 @@ public sealed class FlowController
 
     public SendTimeout SendTimeout { get; }
 
-    public SendTimeout EventSendTimeout => SendTimeout with { Limiter = Bytes.Events };
+    public SendTimeout EventSendTimeout { get; }
 
-    internal SendTimeout JsonSendTimeout => SendTimeout with { Limiter = Bytes.Json };
+    internal SendTimeout JsonSendTimeout { get; }
 
-    public SendTimeout SnapshotSendTimeout => SendTimeout with { Limiter = Snapshots };
+    public SendTimeout SnapshotSendTimeout { get; }
 
     /// <summary>
     /// A connection joins its tenant only with its first complete call, so every client is suspect unless it is known

@@ -12,10 +12,10 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
     const int ChunkBytes = 64 << 10;
 
     /// <summary>
-    /// The limiter that issued the response's permit. If a limiter is set, the timeout applies only while other
-    /// requests are waiting for that limiter. If this property is <c>null</c>, the timeout always applies.
+    /// Returns whether the unread response harms no other request, in which case the timeout starts again. If this
+    /// property is <c>null</c>, the timeout always applies.
     /// </summary>
-    public FairLimiter? Limiter { get; init; }
+    public Func<bool>? CanWait { get; init; }
 
     /// <summary>The request to check for a disconnect after each flush, for callers that pass no token.</summary>
     /// <remarks>
@@ -23,6 +23,9 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
     /// response would be encoded to its end without ever yielding its thread.
     /// </remarks>
     public HttpContext? Request { get; init; }
+
+    /// <summary>Returns a timeout that applies only while other requests are waiting for the limiter.</summary>
+    public SendTimeout WhileContended(FairLimiter limiter) => this with { CanWait = () => limiter.Waiting == 0 };
 
     /// <summary>Flushes the writer. Returns <c>false</c> if the client has disconnected.</summary>
     /// <exception cref="SendTimeoutException">The client did not read the data in time.</exception>
@@ -76,9 +79,9 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
                 await write.WaitAsync(Time, Clock);
                 return;
             }
-            catch (TimeoutException) when (Limiter is { Waiting: 0 })
+            catch (TimeoutException) when (CanWait?.Invoke() == true)
             {
-                // No other request is waiting for the limiter, so keep waiting.
+                // Keep waiting.
             }
             catch (TimeoutException)
             {

@@ -43,6 +43,35 @@ public class RangeStreamTests
     }
 
     [Fact]
+    public async Task A_stream_waits_for_a_slow_reader_until_its_revision_is_compacted()
+    {
+        const int Keys = 1_000;
+        await using var store = await MemberProcess.StartSingleAsync("--client-io-timeout=1s");
+        using var channel = Open(store);
+        var kv = new KV.KVClient(channel);
+        await FillAsync(kv, Keys, valueBytes: 20_000);
+        var range = new RangeRequest { Key = Text("k"), RangeEnd = Text("l") };
+        using var outdated = kv.RangeStream(range, cancellationToken: Token);
+        Assert.True(await outdated.ResponseStream.MoveNext(Token));
+        var put = await kv.PutAsync(new() { Key = Text("other") }, cancellationToken: Token);
+        using var slow = kv.RangeStream(range, cancellationToken: Token);
+        Assert.True(await slow.ResponseStream.MoveNext(Token));
+        var received = slow.ResponseStream.Current.RangeResponse.Kvs.Count;
+
+        // The pause exceeds the timeout.
+        await Task.Delay(TimeSpan.FromSeconds(2), Token);
+        await kv.CompactAsync(new() { Revision = put.Header.Revision }, cancellationToken: Token);
+        await Wait.UntilAsync(async () => await store.CountCallsAsync("handled", "RangeStream") > 0);
+
+        await foreach (var chunk in slow.ResponseStream.ReadAllAsync(Token))
+            received += chunk.RangeResponse.Kvs.Count;
+        Assert.Equal(Keys, received);
+        await Assert.ThrowsAsync<RpcException>(async () =>
+            await outdated.ResponseStream.ReadAllAsync(Token).CountAsync(Token)
+        );
+    }
+
+    [Fact]
     public async Task Chunks_merge_into_the_unary_response_and_only_the_last_chunk_has_a_header()
     {
         await using var store = await MemberProcess.StartSingleAsync();

@@ -159,7 +159,7 @@ public sealed class WatchSessionTests
     {
         var memory = new FlowController(new(), MemoryBudget.Default, 3 << 20, TimeProvider.System).Bytes.Events;
         var client = new ClientLimiter(memory, new("test"));
-        var sendTimeout = new SendTimeout(TimeSpan.FromMilliseconds(50), TimeProvider.System) { Limiter = memory };
+        var sendTimeout = new SendTimeout(TimeSpan.FromMilliseconds(50), TimeProvider.System).WhileContended(memory);
         var paused = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await paused.CreateAsync("a");
         await paused.NextAsync();
