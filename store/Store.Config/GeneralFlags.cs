@@ -2,6 +2,7 @@ using Store.Api.Auth;
 using Store.Node.Configuration;
 using Store.Node.Peers;
 using Store.Rpc.Security;
+using Store.State.Mvcc;
 using Store.State.StateMachines;
 using static Store.Config.Flag;
 
@@ -122,6 +123,13 @@ static class GeneralFlags
                     + " revision so that watchers resync. Remove this flag afterward."
             )
             .WithApply((options, flag) => options with { ForceNewCluster = flag.Boolean }),
+        Number(
+                "revision-floor",
+                "0",
+                "Raise the revision above this one before serving, so that watchers resync after a return to older"
+                    + " disks. Set the same value on all members. (StoreCluster only)"
+            )
+            .WithApply((options, flag) => options with { RevisionFloor = RevisionFloor(flag) }),
         Text(
                 "skip-entries",
                 "",
@@ -206,5 +214,11 @@ static class GeneralFlags
         return flag.Duration <= TimeSpan.Zero ? flag.Default.Duration
             : flag.Duration < minimum ? flag.AtLeast(minimum)
             : flag.TimerPeriod();
+    }
+
+    static long RevisionFloor(FlagValue flag)
+    {
+        const long highest = RevisionLimits.MaxTarget / 2;
+        return flag.Number is >= 0 and <= highest ? flag.Number : throw flag.MustBe($"between 0 and {highest}");
     }
 }

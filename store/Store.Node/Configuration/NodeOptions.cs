@@ -78,6 +78,9 @@ public record NodeOptions
     /// <summary>Whether to remove all other members at startup.</summary>
     public bool ForceNewCluster { get; init; }
 
+    /// <summary>The revision that the cluster must exceed before this member serves.</summary>
+    public long RevisionFloor { get; init; }
+
     /// <summary>Whether the member was started with --sites.</summary>
     public virtual bool HasSites => false;
 

@@ -424,7 +424,8 @@ public sealed class ReplicaLoop : INode, IDisposable
             status.Publish(replica.Status);
     }
 
-    bool IsNotReady() => replica.IsReplaying || RevisionJump.IsPending(replica.State.View, options.HasSites);
+    bool IsNotReady() =>
+        replica.IsReplaying || RevisionJump.IsPending(replica.State.View, options.HasSites, options.RevisionFloor);
 
     void PublishView(StateView published)
     {

@@ -12,7 +12,7 @@ sealed class RevisionJumpRunner(NodeOptions options, INode node, TimeProvider ti
 {
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
-    bool IsPending => RevisionJump.IsPending(node.View, options.HasSites);
+    bool IsPending => RevisionJump.IsPending(node.View, options.HasSites, options.RevisionFloor);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -48,8 +48,9 @@ sealed class RevisionJumpRunner(NodeOptions options, INode node, TimeProvider ti
             return false;
         var view = node.View;
         if (
-            !RevisionJump.IsPending(view, options.HasSites)
-            || RevisionJump.Next(view, node.IsLeader, ForcedNewCluster.NewEpoch()) is not { } command
+            !RevisionJump.IsPending(view, options.HasSites, options.RevisionFloor)
+            || RevisionJump.Next(view, node.IsLeader, ForcedNewCluster.NewEpoch(), options.RevisionFloor)
+                is not { } command
         )
             return false;
         var reply = await node.ProposeAsync(command).WaitAsync(stopping);

@@ -20,6 +20,9 @@ public interface IChangeTarget
 
     Capacity Capacity { get; }
 
+    /// <summary>A revision that every fork must exceed.</summary>
+    long RevisionFloor => 0;
+
     /// <summary>The maximum size of the batch in one command.</summary>
     int MaxBatchBytes { get; }
 

@@ -40,7 +40,9 @@ public sealed class SiteWorker(OtherSites sites, IChangeTarget target) : LinkWor
             {
                 LinkAction.Wait => writer.ReportAsync(new LinkProgress(link.Progress) { Problem = plan.Problem }),
                 LinkAction.Diverge => writer.StepAsync(new() { Diverge = plan.Problem }),
-                LinkAction.EndWait => writer.StepAsync(new() { EndWait = survey.ForkFor(view, Target.NewEpoch()) }),
+                LinkAction.EndWait => writer.StepAsync(
+                    new() { EndWait = survey.ForkFor(view, Target.NewEpoch(), Target.RevisionFloor) }
+                ),
                 LinkAction.Adopt => writer.StepAsync(new() { Adopt = primary }),
                 _ => TransferAsync(plan.Action, primary!, writer, canceled),
             }

@@ -34,6 +34,8 @@ public sealed class NodeTarget(
     /// <summary>The size limit of a batch, which leaves room for the other fields of its command.</summary>
     public int MaxBatchBytes => Math.Min(MaxBytes, options.MaxRequestBytes / 2);
 
+    public long RevisionFloor { get; init; }
+
     public uint SliceKeys => NodeOptions.SliceKeys;
 
     public (long WallMs, long MonotonicMs) Now =>

@@ -75,7 +75,10 @@ public sealed class SiteService(
             return Rejected($"{rejection}. To fail over, stop or isolate the primary and use --force. {Loss(view)}");
         return request.DryRun
             ? links.Describe($"A failover is possible, but {rejection}. {Loss(view)}.")
-            : await links.ProposeAsync(new() { FailOver = survey.ForkFor(view, target.NewEpoch()) }, call);
+            : await links.ProposeAsync(
+                new() { FailOver = survey.ForkFor(view, target.NewEpoch(), target.RevisionFloor) },
+                call
+            );
     }
 
     public async ValueTask<RpcResult> ResumeAsync(ResumeRequest request, RpcCall call)

@@ -20,6 +20,8 @@ namespace Store.State.Links;
 ///   Promote    follows a request and a fencing step. It removes the link and starts an epoch.
 /// </code>
 /// Each command follows from the replicated state, so any member continues after a crash or a leader change.
+/// <para>A floor makes a cluster that has resumed from older disks take the same path, without losing a member. It
+/// first records a recovery. A site then waits for the other sites, and its fork skips the revisions.</para>
 /// </remarks>
 public static class RevisionJump
 {
@@ -38,12 +40,15 @@ public static class RevisionJump
     /// administrator must be able to clear it.
     /// </summary>
     /// <param name="hasSites">Whether the member has sites. Data that had sites before then forks instead.</param>
-    public static bool IsPending(StateView view, bool hasSites)
+    /// <param name="floor">The revision that the cluster must exceed before it serves.</param>
+    public static bool IsPending(StateView view, bool hasSites, long floor = 0)
     {
         if (view.Cluster.IsCorrupt)
             return false;
         if (view.Replication.Cluster is { } link)
-            return Owns(link);
+            return Owns(link) || (view.Replication.OwnsEpoch && MustRise(view, floor));
+        if (MustRise(view, floor))
+            return true;
         if (hasSites)
             return view.Replication.Latest is null && (IsDue(view) || HasJustJumped(view));
         return IsDue(view);
@@ -52,25 +57,27 @@ public static class RevisionJump
     /// <summary>Returns the next command of a pending jump, or <c>null</c> if this member must wait.</summary>
     /// <param name="isLeader">Only the leader begins, because a repeated first command would start over.</param>
     /// <param name="next">A random ID and the current time.</param>
-    public static Command? Next(StateView view, bool isLeader, Epoch next)
+    public static Command? Next(StateView view, bool isLeader, Epoch next, long floor = 0)
     {
-        if (view.Replication.Cluster is { } link)
-            return new() { Replication = Continue(view, link, next) };
-        if (!isLeader || view.Replication.Epochs[^1].Id == 0)
+        if (view.Replication.Cluster is { } link && Owns(link))
+            return new() { Replication = Continue(view, link, next, floor) };
+        if (!isLeader || view.Replication.Epochs is not [.., { Id: not 0 } last])
             return null;
+        if (MustRise(view, floor) && last is not { Cause: EpochCause.Recovery, Rank: null })
+            return new() { Recovery = next };
         // A restored cluster that gets sites must wait for them, which it does only if its last epoch is a repair.
         return HasJustJumped(view)
             ? new() { Recovery = next }
             : new() { Replication = new() { Join = new() { Link = next.Id } } };
     }
 
-    static ReplicationCommand Continue(StateView view, LinkState link, Epoch next)
+    static ReplicationCommand Continue(StateView view, LinkState link, Epoch next, long floor)
     {
         // A delayed first command has followed the jump.
         if (view.Replication.Role == ClusterRole.Primary)
             return new() { Request = new() { Cancel = new() { Remove = true } } };
         if (link.Link.Stage == LinkStage.Monitoring)
-            return Step(link, new() { Adopt = Target(view, next.PromotedTimeMs) });
+            return Step(link, new() { Adopt = Target(view, next.PromotedTimeMs, floor) });
         if (link.Progress.SourceRevision is var revision && revision > view.Revision.Value)
             return Step(link, new() { Batch = SkipTo(revision) });
         if (link.Link.Intent != LinkIntent.SwitchOver)
@@ -108,6 +115,10 @@ public static class RevisionJump
             _ => false,
         };
 
+    /// <summary>A cluster without any write cannot jump, for the reason given at <see cref="IsDue"/>.</summary>
+    static bool MustRise(StateView view, long floor) =>
+        view.Revision > Revision.Initial && view.Revision.Value <= floor;
+
     static bool HasJustJumped(StateView view) =>
         view.Replication.Epochs
             is [.., { Cause: EpochCause.Restore or EpochCause.Salvage }, { Cause: EpochCause.Switchover }]
@@ -121,12 +132,12 @@ public static class RevisionJump
     /// The switchover would outrank the primary of data that had sites. Such data therefore gets the rank of a clone
     /// first, which is below the original's. See <see cref="SiteRunner"/>.
     /// </summary>
-    static SourceInfo Target(StateView view, long nowMs)
+    static SourceInfo Target(StateView view, long nowMs, long floor)
     {
         var target = new SourceInfo
         {
             Epochs = { view.Replication.Epochs.Select(epoch => epoch.Clone()) },
-            Revision = ClockRevisions.Above(view.Revision.Value, nowMs),
+            Revision = ClockRevisions.Above(Math.Max(view.Revision.Value, floor), nowMs),
         };
         if (view.Replication.Latest?.Rank is { } original)
             target.Epochs[^1].Rank = new Rank

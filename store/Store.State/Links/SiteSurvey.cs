@@ -68,11 +68,12 @@ public sealed record SiteSurvey(IReadOnlyList<SiteContact> Contacts)
 
     /// <summary>Returns the promotion of a cluster above all revisions that the sites have reported.</summary>
     /// <param name="epoch">The ID and the start time of the new epoch.</param>
-    public Fork ForkFor(StateView view, Epoch epoch) =>
+    /// <param name="floor">A revision that the promotion must exceed as well.</param>
+    public Fork ForkFor(StateView view, Epoch epoch, long floor = 0) =>
         new()
         {
             Epoch = epoch,
-            KnownRevision = States.Select(site => site.Revision).DefaultIfEmpty().Max(),
+            KnownRevision = States.Select(site => site.Revision).Append(floor).Max(),
             AfterEpoch = view.Replication.Latest?.Id ?? 0,
             MovedTenants = { States.SelectMany(site => MovedTenants.LostBy(view, site)) },
         };

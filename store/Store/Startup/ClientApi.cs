@@ -210,7 +210,10 @@ static class ClientApi
     {
         var identity = member.Identity;
         var node = member.Loop;
-        var target = new NodeTarget(node, pacer, OptionsOf(options), () => member.FreeDiskBytes, Time);
+        var target = new NodeTarget(node, pacer, OptionsOf(options), () => member.FreeDiskBytes, Time)
+        {
+            RevisionFloor = options.RevisionFloor,
+        };
         var sources = new SourceFactory(
             Path.Combine(options.DataDirectory, "replication"),
             options.ReplicationCredentials,

@@ -78,6 +78,29 @@ public sealed class RevisionReuseTests
         }
     }
 
+    [Fact]
+    public async Task Members_with_a_floor_serve_their_data_only_above_it()
+    {
+        const long floor = 900_000_000_000_000;
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
+        await WriteAsync(cluster[0]);
+        await KillAsync(cluster.Members);
+
+        foreach (var member in cluster.Members)
+            member.Start($"--revision-floor={floor}");
+        var starts = await Task.WhenAll(
+            cluster.Members.Select(async member =>
+            {
+                await member.WaitUntilReadyAsync(Token);
+                return await RequireCanceledAsync(member, floor);
+            })
+        );
+
+        Assert.Single(starts.Distinct());
+        var read = await new KV.KVClient(cluster[2].Channel).RangeAsync(new() { Key = Key }, cancellationToken: Token);
+        Assert.Equal(10, read.Kvs[0].Version);
+    }
+
     /// <summary>The leader assigns the incarnation at its first tick, which the long interval delays.</summary>
     [Fact]
     public async Task A_repair_right_after_the_first_write_is_above_it()

@@ -37,6 +37,42 @@ public sealed class SiteRepairTests
         Assert.Equal("common first new", await KeysAsync(b));
     }
 
+    [Theory]
+    [Soak(Shard.Standby)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_primary_that_returns_to_its_disks_from_before_a_restore_serves_above_a_floor(bool hasRejoined)
+    {
+        await using var sites = await SiteGroup.StartAsync([1, 1]);
+        var (a, b) = sites;
+        var snapshot = await a.SaveSnapshotAsync();
+        await b.UntilFollowingAsync(await a.Root.PutAsync("old"));
+        await a.Member.StopAsync();
+        var previous = a.Member.DataDirectory + ".previous";
+        Shell.Run("cp", "-a", a.Member.DataDirectory, previous).Succeeded();
+        await a.RestoreAsync(snapshot);
+        await a.UntilRoleAsync(ClusterRole.Primary);
+        var discarded = await a.Root.PutAsync("discarded");
+        await b.UntilProblemAsync(ProblemReason.Diverged);
+        if (hasRejoined)
+        {
+            await b.RunAsync("rejoin --yes");
+            await b.UntilFollowingAsync(discarded);
+        }
+
+        a.Erase();
+        Directory.Move(previous, a.Member.DataDirectory);
+        await a.StartAsync($"--revision-floor={discarded}");
+
+        await a.UntilAsync(status => status is { Role: ClusterRole.Primary, Latest.Cause: EpochCause.Recovery });
+        var resumed = await a.Root.PutAsync("new");
+        Assert.True(resumed > discarded);
+        await b.UntilProblemAsync(ProblemReason.Diverged);
+        await b.RunAsync("rejoin --yes");
+        await b.UntilFollowingAsync(resumed);
+        Assert.Equal("first new old", await KeysAsync(b));
+    }
+
     [Fact]
     [Soak(Shard.Standby)]
     public async Task A_standby_whose_copy_is_only_in_its_log_can_be_recovered()

@@ -169,6 +169,47 @@ public sealed class RevisionJumpTests
         Assert.True(second.Machine.View.CompactionPoints.Lowest > seen.Next.Value);
     }
 
+    [Fact]
+    public void A_cluster_that_has_served_rises_above_a_floor_once_and_keeps_its_members()
+    {
+        var floor = Expected + ClockRevisions.Bump;
+        var machine = Start(WithKey());
+        machine.Change(ConfigChangeKind.AddVoter, 2, "http://b:2380");
+        var data = machine.Dump();
+
+        RiseAbove(machine, floor, hasSites: false);
+
+        Assert.True(machine.View.CompactionPoints.Lowest > floor);
+        Assert.Equal((data, 2), (machine.Dump(), machine.View.Cluster.Members.Count));
+        Assert.Equal(StoreError.None, machine.Put("key").Error);
+    }
+
+    [Fact]
+    public void A_primary_below_a_floor_waits_for_its_sites_and_forks_above_it()
+    {
+        var primary = SiteMachine.Primary("a");
+        var standby = primary.AddStandby("b");
+        Assert.False(RevisionJump.IsPending(standby.Machine.View, hasSites: true, Expected));
+
+        RiseAbove(primary.Machine, Expected, hasSites: true);
+
+        Assert.Equal(ClusterRole.Waiting, primary.Own.Role);
+        var fork = new SiteSurvey([]).ForkFor(primary.Machine.View, SiteMachine.NewEpoch(), Expected);
+        Assert.Equal(StoreError.None, primary.Run(new() { FailOver = fork }));
+        Assert.True(primary.Machine.View.CompactionPoints.Lowest > Expected);
+        Assert.False(RevisionJump.IsPending(primary.Machine.View, hasSites: true, Expected));
+    }
+
+    static void RiseAbove(Machine machine, long floor, bool hasSites)
+    {
+        while (RevisionJump.IsPending(machine.View, hasSites, floor))
+        {
+            var next = new Epoch(SiteMachine.NewEpoch()) { PromotedTimeMs = NowMs };
+            Assert.Equal(StoreError.None, Run(machine, RevisionJump.Next(machine.View, isLeader: true, next, floor)!));
+            machine.Reopen();
+        }
+    }
+
     static Machine WithKey()
     {
         var machine = new Machine();
